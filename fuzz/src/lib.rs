@@ -140,12 +140,13 @@ pub fn kept(bytes: &[u8]) {
     }
 }
 
-/// Opens the link to an episode, as these characters and with this content. It must be shown and told, or refused with a reason.
+/// Opens the link to an episode, as these characters and with this content in each version. It must be shown and told, or refused with a reason.
 pub fn episode(bytes: &[u8]) {
     use page_protocol::{FromRecorder, Request, ToRecorder};
     for link in [
         String::from_utf8_lossy(bytes).into_owned(),
-        recorder::episode_link_with(bytes),
+        recorder::episode_link_with(1, bytes),
+        recorder::episode_link_with(2, bytes),
     ] {
         let clock = node::clock::Clock::new(node::clock::ClockSetting::starting_at(0.0));
         let mut recorder = recorder::Recorder::new(vec![raft_core::NodeId(1)], clock);

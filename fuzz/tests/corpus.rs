@@ -399,7 +399,6 @@ fn episode_of(scenario: &Scenario) -> Vec<u8> {
         run: RunId(1),
         from: Instant(300_000),
         until: Instant(600_000),
-        has_disks: true,
         ..Passage::default()
     };
     let question = Question::Episode(node::codec::encode(&EpisodeRequest::Link(passage, None)));
@@ -412,7 +411,9 @@ fn episode_of(scenario: &Scenario) -> Vec<u8> {
         panic!("there is no link")
     };
     let link: Link = node::codec::decode(&bytes).unwrap();
-    recorder::episode_body_of(link.fragment.split_once('=').unwrap().1).unwrap()
+    recorder::episode_body_of(link.fragment.split_once('=').unwrap().1)
+        .unwrap()
+        .1
 }
 
 /// Returns what a page would save of that recorder.

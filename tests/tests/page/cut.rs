@@ -36,7 +36,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
             story.contains(&format!("Node {old} reaches only 2 of 5 nodes. It cannot commit 42.")),
             "{story}"
         );
-        says(page, ".you-state", " tries");
+        says(page, ".tickets", "push");
 
         // In a branch, the push that waits stays on its side.
         page.eval("[...document.querySelectorAll('.episode button')].find((it) => it.innerText.includes('cannot commit')).click()");
@@ -62,7 +62,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
             .eval("return window.plays")
             .as_bool()));
         story_of(page, "You started");
-        says(page, ".you-state", " tries");
+        says(page, ".tickets", "push");
         has_items(page, other, "");
         page.click("[data-do=repair]");
         let story = story_of(page, "You repaired the network");
@@ -86,9 +86,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
             story.contains("overwrites 42") && story.contains("You sent it again."),
             "{story}"
         );
-        let own = "return [...document.querySelectorAll('.episode')].find((it) => it.textContent.includes('small side')).textContent";
-        let own = page.eval(own).to_string();
-        assert!(own.contains("Your push is done."), "{own}");
+        assert_eq!(page.text(".tickets"), "");
         has_items(page, old, "7 42");
         assert_eq!(page.pop_all(1), [7, 42]);
     });
@@ -156,7 +154,7 @@ fn a_push_after_new_queue_goes_there_while_the_first_queue_still_waits_for_a_maj
         page.eval("await ftqueue.crash(1); await ftqueue.crash(2)");
         page.eval("for (const it of ['push', 'new-queue', 'push']) document.querySelector(`[data-do=${it}]`).click()");
         page.restart(1);
-        says(page, ".results", "push 1 42");
+        says(page, ".results", "push 2 7");
         wait_until(30.0, "both pushes", || page.value_of("qsize 1") >= 1);
         assert_eq!([1, 2].map(|qid| page.pop_all(qid)), [[42], [7]]);
     });

@@ -34,6 +34,7 @@ mod long;
 mod losses;
 mod members;
 mod messages;
+mod one_story;
 mod opening;
 mod own_raft;
 mod panel_sizes;

@@ -9,14 +9,14 @@ use crate::opening::{a_png_has_a_background_in_any_mode, a_run_of_three_opens_on
 use crate::site::nothing_comes_from_another_origin;
 use crate::time::{back_to_now, look, now_us, opens, past, presses};
 
-fn downloads(name: &str) -> PathBuf {
+pub(crate) fn downloads(name: &str) -> PathBuf {
     let folder = tests::shared_path(name);
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder).unwrap();
     folder
 }
 
-fn downloaded(folder: &Path, suffix: &str) -> Vec<u8> {
+pub(crate) fn downloaded(folder: &Path, suffix: &str) -> Vec<u8> {
     eventually(20.0, suffix, || {
         let files = std::fs::read_dir(folder).ok()?.flatten();
         let found = files

@@ -35,7 +35,18 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
             .filter(|it| it.contains("becomes leader"))
             .skip(1)
             .count();
-        let is_surprise = |it: &&String| it.contains("the votes may split") || it.contains("has other entries there");
+        let is_surprise = |it: &&String| {
+            [
+                "the votes may split",
+                "has other entries there",
+                "overwrites",
+                "says no to",
+                "wanted to lead",
+                "is done",
+            ]
+            .iter()
+            .any(|words| it.contains(words))
+        };
         assert!(
             sentences.len() <= 6 + sentences.iter().filter(is_surprise).count() + further_wins,
             "{sentences:?}"

@@ -124,10 +124,8 @@ pub enum ToRecorder {
     },
     /// Reports the events of the live cluster's clients, in order.
     ClientEvents(Vec<(Instant, u16, ClientEvent)>),
-    /// Reports that a person calls this operation on the live cluster, and reaches only the side of this node.
-    Confined(Instant, ftqueue::Operation, NodeId),
-    /// Reports that such a call has got another operation while it waited in line: the old one and the new one.
-    Amended(ftqueue::Operation, ftqueue::Operation),
+    /// Adds an encoded `story::journal::Entry` to the journal of the live run.
+    Journal(Vec<u8>),
     /// Reports a change of the live cluster's unanswered requests about the members or the leader. They end in their order.
     Requests {
         /// The time of the change.

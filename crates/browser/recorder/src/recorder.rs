@@ -218,8 +218,11 @@ impl Recorder {
                 self.recording.live_mut().checked_run.tape.wiped(node, at);
             }
             ToRecorder::Fault { at, key, text } => self.recording.live_mut().fault(at, key, text),
-            ToRecorder::Amended(old, new) => self.recording.amend_confined(&old, new),
-            ToRecorder::Confined(at, operation, beside) => self.recording.note_confined(at, operation, beside),
+            ToRecorder::Journal(bytes) => {
+                if let Ok(entry) = node::codec::decode(&bytes) {
+                    self.recording.live_mut().add_entry(entry);
+                }
+            }
             ToRecorder::ClientEvents(events) => {
                 for (at, client, event) in events {
                     self.recording.live_mut().client_event(at, client, event);

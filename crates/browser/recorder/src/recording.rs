@@ -30,7 +30,7 @@ mod view;
 pub(crate) use branches::ActionFilter;
 pub(crate) use empty_starts::empty_start;
 pub use rollback::FileCommand;
-pub(crate) use sides::cuts_of_scenario;
+pub(crate) use sides::{cuts_of_scenario, repetition};
 pub(crate) use stories::{StoryLimit, violation_of};
 pub(crate) use view::{LongWork, timing_of};
 
@@ -96,8 +96,6 @@ pub struct Recording {
     pub(crate) paper: paper_tab::PaperTab,
     election: elections::Explained,
     stories: stories::Stories,
-    /// The last calls of the live run that reach only one side of a cut, each with a node of that side.
-    confined: Vec<(Instant, ftqueue::Operation, NodeId)>,
     /// Whether files are opened and created in small steps: see [`Recording::work_in_steps`].
     pub(crate) works_in_steps: bool,
     /// Messages for the page that the host has not taken yet.
@@ -132,7 +130,7 @@ impl Recording {
             paper: paper_tab::PaperTab::default(),
             election: elections::Explained::default(),
             stories: stories::Stories::default(),
-            confined: Vec::new(),
+
             works_in_steps: false,
             out: Vec::new(),
         }

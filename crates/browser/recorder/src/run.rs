@@ -4,12 +4,12 @@
 //! run from its file. A branch gets them from a simulated [`World`] that continues from an instant of another run. A scenario gets them from a
 //! world, too, which has its own checkers.
 
-mod authors;
 mod continuation;
 pub(crate) mod event_stream;
 mod events;
 mod external_event;
 mod in_progress;
+mod journal;
 mod linked;
 mod packed_log;
 pub(crate) mod scenario_cuts;
@@ -24,6 +24,7 @@ use page_protocol::{LIVE, RunId, Verdict};
 use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId, Rule};
 use sim::checked_run::CheckedRun;
 use sim::{Scenario, World};
+use story::journal::{ActionId, Journal};
 use timeline::EventIndex;
 use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
 use trace::{CallNumber, ClientEvent, Faults, InProgress, RunEvent, RunEventKind, SimulatedFault, UserAction};
@@ -32,7 +33,8 @@ pub(crate) use self::continuation::Continuation;
 pub(crate) use self::events::events_since;
 use self::external_event::{ExternalEvent, lasting};
 pub(crate) use self::in_progress::MadeRequest;
-pub(crate) use self::linked::{Backstory, Linked};
+pub(crate) use self::journal::Mark;
+pub(crate) use self::linked::{FirstLinked, Linked};
 use crate::task::Yielder;
 use packed_log::PackedLog;
 use scenario_cuts::ScenarioCuts;
@@ -66,10 +68,8 @@ pub(crate) struct Run {
     pub(crate) is_own: bool,
     /// Whether a person has acted in it during this visit.
     pub(crate) is_acted_on: bool,
-    /// The number of its first actions that no person has made, but a lesson, a search or the recorder.
-    pub(crate) prepared_acts: usize,
-    /// How many of its first actions only continue what the earlier run had begun.
-    pub(crate) inherited_acts: usize,
+    /// The journal that a page has written. A branch derives its own, and that of any other run is guessed.
+    pub(crate) journal: Option<Journal>,
     /// The run that it continues from, and at which instant.
     pub(crate) branched_from: Option<(RunId, Instant)>,
     /// The recorded node inputs and the checkers.
@@ -119,6 +119,10 @@ pub(crate) struct Branch {
     pub(crate) start_hashes: [u64; 2],
     /// What a person did in the branch.
     pub(crate) acts: Vec<(Instant, UserAction)>,
+    /// One for each of these acts.
+    pub(crate) marks: Vec<Mark>,
+    /// The number of its next action.
+    next_action: ActionId,
     /// The lasting faults of the runs before it.
     inherited: Vec<SimulatedFault>,
     pub(crate) world: World<'static>,
@@ -157,8 +161,7 @@ impl Run {
             name,
             is_own: false,
             is_acted_on: false,
-            prepared_acts: 0,
-            inherited_acts: 0,
+            journal: None,
             branched_from: None,
             checked_run: CheckedRun::new(members, bytes_max),
             event_index,
@@ -308,6 +311,8 @@ impl Run {
             seed,
             start_hashes: tape.start_hashes(at),
             acts: Vec::new(),
+            marks: Vec::new(),
+            next_action: parent.next_action(),
             inherited: start.faults,
             world,
         });
@@ -398,19 +403,6 @@ impl Run {
                 .retain(|made| made.ended.is_none_or(|ended| ended >= kept_from));
             let known: BTreeSet<usize> = self.event_index.faults().collect();
             self.faults.forget_all_but(|fault| known.contains(&fault));
-        }
-    }
-
-    /// Carries out an action at the end of a branch.
-    pub(crate) fn act(&mut self, act: &UserAction) {
-        if let Some(branch) = &mut self.branch {
-            let done = branch.world.act(act);
-            debug_assert!(done.is_ok(), "{CHECKED_ON_TAPE}");
-            let now = branch.world.now();
-            branch.acts.push((now, act.clone()));
-            if let UserAction::Simulate(SimulatedFault::Alter(alteration)) = act {
-                self.checked_run.tape.ablations.alterations.push((now, *alteration));
-            }
         }
     }
 

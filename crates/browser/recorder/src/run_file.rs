@@ -1,6 +1,6 @@
 //! Encodes runs as bytes for files and links, and decodes them.
 //!
-//! The bytes contain only what cannot be rebuilt: the inputs of the first run's nodes, client calls, faults, and for each branch its start
+//! The bytes contain only what cannot be rebuilt: the inputs of the first run's nodes, its journal, client calls, faults, and for each branch its start
 //! and its actions. The name of the build comes first and is not packed, so that later builds can name it even if they cannot read the
 //! rest. With the hash of the shown state, a reader can tell whether it rebuilt the same state.
 //!
@@ -21,6 +21,7 @@ mod error;
 mod frames;
 pub(crate) mod growing;
 mod link_text;
+mod unanswered;
 pub(crate) mod visit;
 
 use node::Node;
@@ -30,14 +31,17 @@ use node::protocol::AdminRequest;
 use page_protocol::RunId;
 use raft_core::{Instant, MEMBERS_MAX, NodeId, Rule};
 use serde::{Deserialize, Serialize};
+use story::journal::Journal;
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TAPE_BYTES_MAX, TapeReader, TapeSegment};
-use trace::{Alteration, ClientEvent, InProgress, UserAction};
+use trace::{Alteration, ClientEvent, UserAction};
 
 pub use self::error::RunFileError;
 use self::frames::{FrameReader, FrameWriter};
 pub(crate) use self::link_text::{from_base64, to_base64};
+pub(crate) use self::unanswered::Unanswered;
+use self::unanswered::check_unanswered;
 use crate::BUILD;
-use crate::run::MadeRequest;
+use crate::run::Mark;
 use crate::task::{self, Yielder};
 
 /// The maximum length of a file that is opened, in bytes. The page checks it before it reads the file.
@@ -66,8 +70,6 @@ const STATE_MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub(crate) const BRANCHES_MAX: usize = 31;
 const ACTS_MAX: usize = 4_096;
 const CALLS_MAX: usize = 1_000_000;
-/// The maximum number of calls that a branch continues: more than a page has clients.
-const OPEN_CALLS_MAX: usize = 1_024;
 /// The maximum length of a request to change the members, in bytes.
 const CHANGE_BYTES_MAX: usize = 1_024;
 /// How many steps and how many client calls are written in one part.
@@ -79,7 +81,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 16: founders that stand before they know that they are new;
+/// - version 17: the journal;
+/// - version 16: also founders that stand before they know that they are new;
 /// - version 15: also names of disks;
 /// - version 14: also calls on one side of a cut;
 /// - version 13: also alterations;
@@ -95,7 +98,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 17;
+const VERSION: u8 = 18;
 const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
@@ -113,15 +116,16 @@ pub(crate) struct SavedRun {
     /// What a person has altered before the first run.
     pub(crate) alterations: Vec<(Instant, Alteration)>,
     pub(crate) unanswered: Unanswered,
+    pub(crate) journals: Journals,
 }
 
-/// What branches continue.
+/// Who has done what in the runs of a file.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Unanswered {
-    /// For each branch, what was in progress at its start. `None` or missing if an earlier version has created the branch.
-    pub(crate) branches: Vec<Option<InProgress>>,
-    /// The requests about the members or the leader in the first run, for new branches.
-    pub(crate) requests: Vec<MadeRequest>,
+pub(crate) struct Journals {
+    /// The journal of the first run, if it has one.
+    pub(crate) first: Option<Journal>,
+    /// For each branch, the marks of its acts.
+    pub(crate) marks: Vec<Vec<Mark>>,
 }
 
 /// The first part of a file: everything except the node inputs and client calls of the first run.
@@ -204,6 +208,8 @@ pub(crate) enum RunFilePart {
     Unanswered(Unanswered),
     /// What a person has altered before the first run.
     Alterations(Vec<(Instant, Alteration)>),
+    /// Who has done what. It comes before the first run.
+    Journals(Journals),
 }
 
 /// A file that passed all checks of the first pass.
@@ -213,6 +219,7 @@ pub(crate) struct Opened<'a> {
     /// The build that saved it, or `unknown`.
     pub(crate) build: String,
     pub(crate) unanswered: Unanswered,
+    pub(crate) journals: Journals,
     packed: &'a [u8],
 }
 
@@ -251,6 +258,9 @@ pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64
         .drain(..unanswered.requests.len().saturating_sub(ACTS_MAX));
     if unanswered != Unanswered::default() {
         frames.put(&RunFilePart::Unanswered(unanswered))?;
+    }
+    if saved.journals != Journals::default() {
+        frames.put(&RunFilePart::Journals(saved.journals))?;
     }
     match saved.root {
         Root::Scenario(bytes) => frames.put(&RunFilePart::Scenario(bytes))?,
@@ -408,6 +418,7 @@ async fn read_in<'a>(bytes: &'a [u8], yielder: &Yielder, part: f64) -> Result<Op
         head,
         build: build.to_owned(),
         unanswered: seen.unanswered.unwrap_or_default(),
+        journals: seen.journals.unwrap_or_default(),
         packed,
     })
 }
@@ -460,23 +471,6 @@ fn is_too_long(request: &AdminRequest) -> bool {
     matches!(request, AdminRequest::ChangeMembers(change) if codec::encode(change).len() > CHANGE_BYTES_MAX)
 }
 
-fn check_unanswered(unanswered: &Unanswered) -> Result<(), RunFileError> {
-    let branches = || unanswered.branches.iter().flatten();
-    let is_large =
-        |work: &InProgress| work.calls.len() > OPEN_CALLS_MAX || work.queued.len() + work.requests.len() > ACTS_MAX;
-    let made = unanswered.requests.iter().map(|made| &made.request);
-    if unanswered.requests.len() > ACTS_MAX
-        || branches().any(is_large)
-        || branches().flat_map(|work| &work.requests).chain(made).any(is_too_long)
-    {
-        return Err(RunFileError::TooLarge);
-    }
-    if !branches().all(|work| work.calls.is_sorted_by(|one, next| one.client < next.client)) {
-        return Err(RunFileError::Wrong("a part of it cannot be read"));
-    }
-    Ok(())
-}
-
 /// Counts the contents of a file during the first pass, to apply the limits.
 #[derive(Default)]
 struct Seen {
@@ -489,6 +483,7 @@ struct Seen {
     /// The number of founders in the first state.
     founders: Option<usize>,
     unanswered: Option<Unanswered>,
+    journals: Option<Journals>,
 }
 
 impl Seen {
@@ -501,7 +496,9 @@ impl Seen {
             RunFilePart::Scenario(bytes) => {
                 self.is_scenario = true;
                 let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
-                if self.parts > 1 + usize::from(self.unanswered.is_some()) || scenario.settings.nodes != head.members {
+                if self.parts > 1 + usize::from(self.unanswered.is_some()) + usize::from(self.journals.is_some())
+                    || scenario.settings.nodes != head.members
+                {
                     return Err(RunFileError::Wrong("the scenario has another number of nodes"));
                 }
             }
@@ -531,6 +528,10 @@ impl Seen {
             RunFilePart::ClientEvents(some) => self.calls += some.len(),
             RunFilePart::Alterations(all) if all.len() > ACTS_MAX => return Err(RunFileError::TooLarge),
             RunFilePart::Ablations(_) | RunFilePart::Alterations(_) => {}
+            RunFilePart::Journals(journals) if journals.first.as_ref().is_none_or(Journal::is_sound) => {
+                self.journals = Some(journals)
+            }
+            RunFilePart::Journals(_) => return Err(RunFileError::Wrong("a part of it cannot be read")),
             RunFilePart::Unanswered(unanswered) => {
                 check_unanswered(&unanswered)?;
                 self.unanswered = Some(unanswered);

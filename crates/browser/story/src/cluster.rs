@@ -15,7 +15,9 @@ pub use example::example;
 pub use sides::Side;
 
 use ftqueue::Command;
-use node::protocol::{Arriving, LogPatch, MessageSummary, NodeEvent, QueuesSummary, Recovery, Report, Status, Storage};
+use node::protocol::{
+    Arriving, LogPatch, MessageAction, MessageSummary, NodeEvent, QueuesSummary, Recovery, Report, Status, Storage,
+};
 use node::slow_disks::{SlowDisks, SlowMajority};
 use page_protocol::{RunId, Shown, ShownNode};
 use raft_core::{
@@ -23,6 +25,7 @@ use raft_core::{
 };
 
 use super::flights::{Flight, Flights};
+use super::journal::{Act, Author, Journal};
 use super::quorum::{Tally, Threshold};
 
 /// How long the disks must be too slow for the timers before the page reports it. A single slow flush is no reason.
@@ -156,15 +159,7 @@ impl Cluster {
                 .iter()
                 .filter(|arriving| arriving.arrives < Instant::NEVER)
             {
-                flights.insert(Flight {
-                    id: arriving.message,
-                    to: node.id,
-                    sent: arriving.sent,
-                    due: arriving.arrives,
-                    ends: arriving.arrives,
-                    arrives: true,
-                    summary: arriving.summary,
-                });
+                flights.insert(Flight::to(node.id, arriving));
             }
         }
         let mut cluster = Cluster::of_nodes(shown.nodes);
@@ -183,6 +178,24 @@ impl Cluster {
         });
         cluster.options = shown.options;
         cluster
+    }
+
+    /// Adds the messages that a person holds at this past instant. Those that the script of a lesson holds stay hidden.
+    pub fn add_held_messages(&mut self, journal: &Journal, at: Instant) {
+        let by_person = journal
+            .actions(at)
+            .filter(|(_, action)| action.author != Author::Lesson);
+        for act in by_person.flat_map(|(_, action)| &action.acts) {
+            if let Act::Message(id, to, MessageAction::Hold) = *act
+                && let Some(held) = self.node(to).and_then(|node| {
+                    node.arriving
+                        .iter()
+                        .find(|it| it.message == id && it.arrives == Instant::NEVER)
+                })
+            {
+                self.flights.insert(Flight::to(to, held));
+            }
+        }
     }
 
     /// Converts the nodes of a recorded instant, which is enough for a [diagnosis](crate::diagnosis).

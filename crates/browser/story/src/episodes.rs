@@ -8,47 +8,43 @@
 //!
 //! An episode does not follow a script for its action. It tells whatever matters until the cluster has settled, has no
 //! majority, or takes too long. So a new action can close it at any time: calls and changes of the members that are still
-//! open pass to the next episode, and a call still gets an ending in its own.
+//! open pass to the next episode, and get their endings there. All sentences are in the order of the run.
 //! Details give way when six sentences would not suffice for the outcome (`scene`).
 //!
-//! A [`Reader`] goes through the sentences one at a time. A [`Narrator`] feeds the story of a recorded run.
+//! A [`Teller`](crate::Teller) feeds the story, and a [`Reader`] goes through its sentences one at a time.
 
-mod action;
 mod call_sentences;
 mod calls;
 mod claim;
-mod client;
 mod ending;
 mod events;
-mod feed;
+mod gesture;
 mod headline;
 mod ledger;
-mod narrator;
 mod news;
 mod reader;
+mod recall;
 mod scene;
 mod suggestion;
-mod unattended;
+mod unprompted;
 mod wording;
 
-use ftqueue::{Answer, Operation};
-use node::client::Failure;
 use node::protocol::NodeEvent;
-use raft_core::{Duration, Instant, NodeId, Term, Timing};
+use raft_core::{Instant, NodeId, Role, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
 use super::diagnosis::{shortage, steady_leader};
-pub use action::Action;
-use action::Gesture;
+use super::journal::{Act, Action, Author, QueueName, just_before};
 use calls::Calls;
-pub use claim::{Caller, Claim, Detour, Objection, Setting};
-pub use feed::store_report;
+pub use claim::{Caller, Claim, Detour, Objection};
+use gesture::Gesture;
 pub use headline::{Headline, headline};
 use ledger::Ledger;
-pub use narrator::{Happenings, Narrator};
 use news::News;
 pub use reader::{Place, Reader, Tempo};
+pub use recall::Recall;
+use recall::Said;
 pub use scene::keeps_log;
 use scene::{Request, Scene, Telling};
 pub use suggestion::Suggestion;
@@ -62,9 +58,6 @@ pub const SENTENCES_MAX: usize = 6;
 const EPISODES_MAX: usize = 200;
 
 /// The episodes of a run.
-///
-/// Call [`Story::begin`] before each action, [`Story::observe`] for each event of a report and [`Story::answered`] for each
-/// result. Then call [`Story::update`], and show [`Story::episodes`] if it reports a change.
 #[derive(Debug, Default)]
 pub struct Story {
     episodes: Vec<Episode>,
@@ -73,17 +66,24 @@ pub struct Story {
     /// What the last episode waits for, while it is open.
     scene: Option<Scene>,
     news: News,
-    calls: Calls,
+    pub(crate) calls: Calls,
     /// The change of the members or of the leader that has not ended.
     request: Option<Request>,
     ledger: Ledger,
     tried: Tried,
-    /// The timers at the last update.
-    timing: Timing,
+    said: Said,
+    /// How many calls of the load have ended since the last sentence about them, and how many of these have failed.
+    load: (usize, usize),
+    /// The timers of the nodes.
+    pub(crate) timing: Timing,
+    /// The queue that the stage shows.
+    pub(crate) queue: Option<QueueName>,
+    /// Whether the teller has an action that it has not reached yet.
+    pub(crate) awaits_action: bool,
     /// The time of a round trip in milliseconds, while it outlasts the timers and no leader works.
     slow_trip_ms: Option<u64>,
-    /// Whether an action has changed the episodes since the last update.
-    has_changed: bool,
+    /// Whether the episodes have changed since the teller last asked.
+    pub(crate) has_changed: bool,
 }
 
 /// An action of a person with its consequence, or something that happened without one.
@@ -93,37 +93,32 @@ pub struct Episode {
     pub number: u32,
     /// A few words for the timeline, such as `Node 3 crashes`.
     pub title: String,
-    /// What the person did, such as `You crashed the leader`. Empty if no person caused the episode.
+    /// What the person did, such as `You crashed the leader`. Empty if no action caused the episode.
     pub heading: String,
-    /// The operation, if the action was a call.
-    pub call: Option<Operation>,
-    /// The node on whose side that call began. Without one, it reaches all nodes.
-    pub beside: Option<NodeId>,
+    /// Who has acted, if anybody has.
+    pub author: Option<Author>,
+    /// What the story knew when it began.
+    pub recall: Recall,
     /// The instant of the action, or of the first timeout of an election.
     pub began: Instant,
     /// `None` while the consequence goes on.
     pub ended: Option<Instant>,
-    /// At most [`SENTENCES_MAX`], and its surprises. An episode that the next action closed at once can have none.
+    /// At most [`SENTENCES_MAX`], and its surprises.
     pub sentences: Vec<Sentence>,
 }
 
 impl Episode {
-    /// Counts its sentences, apart from the surprises. Each further winner of an election is one, too.
+    /// Returns the instant of its last sentence, or else its beginning.
+    fn last_instant(&self) -> Instant {
+        self.sentences.last().map_or(self.began, |last| last.at)
+    }
+
+    /// Counts its sentences, apart from the surprises. The winner of an election is one, too.
     pub fn places_taken(&self) -> usize {
-        let count = |is_it: fn(&Claim) -> bool| self.sentences.iter().filter(|told| is_it(&told.claim)).count();
-        count(|claim| !claim.is_surprise()) - count(|claim| matches!(claim, Claim::Wins { .. })).saturating_sub(1)
-    }
-
-    /// Reports whether it only collects the result of a call whose own episode is in an earlier story.
-    pub fn is_stand_in(&self) -> bool {
-        self.call.is_some() && self.heading.is_empty()
-    }
-
-    /// Reports whether it is that of a call which has begun by an instant, and has no result by then.
-    pub fn has_open_call(&self, at: Instant) -> bool {
-        let is_ending =
-            |told: &Sentence| told.at <= at && matches!(told.claim, Claim::Done { .. } | Claim::Answered { .. });
-        self.call.is_some() && self.began <= at && !self.sentences.iter().any(is_ending)
+        self.sentences
+            .iter()
+            .filter(|told| !told.claim.is_surprise() && !matches!(told.claim, Claim::Wins { .. }))
+            .count()
     }
 }
 
@@ -139,74 +134,9 @@ pub struct Sentence {
 }
 
 impl Story {
-    /// Begins the episode of an action, and returns its number. Call this just before the action is carried out.
-    ///
-    /// Actions of one kind with the same `at` and no update between them are one gesture, and share an episode.
-    pub fn begin(&mut self, at: Instant, action: Action, cluster: &Cluster) -> u32 {
-        self.has_changed = true;
-        let continues = |scene: &Scene| scene.began == at && !scene.is_opened && scene.gesture.takes(&action);
-        if !self.scene.as_ref().is_some_and(continues) {
-            self.advance(at, cluster, true);
-            self.news.forget_entries();
-            self.add_episode(String::new(), at, None);
-            self.scene = Some(Scene::new(at, Gesture::of(&action), cluster));
-        }
-        match &action {
-            Action::Call(operation) => self.calls.add(self.count, operation.clone(), cluster),
-            Action::Admin(request) => self.request = Some(Request::new(request.clone(), cluster)),
-            _ => {}
-        }
-        if let (Some(scene), Some(episode)) = (&mut self.scene, self.episodes.last_mut()) {
-            scene.gesture.add(&action, cluster);
-            let leader = scene.leader.map(|(id, _)| id);
-            (episode.title, episode.heading) = scene.gesture.names(leader);
-            scene.explains_majority = matches!(action, Action::Crash(_)) && !self.tried.has_lost_majority();
-            self.tried.note(&scene.gesture, leader, cluster);
-            if let Action::Call(operation) = action {
-                episode.call = Some(operation);
-            }
-        }
-        self.count
-    }
-
-    /// Notes that a node has carried out the last actions only at this instant, because its clock was ahead. Time must have
-    /// stood since the actions.
-    pub fn note_carried_out(&mut self, at: Instant) {
-        if let Some([only]) = self.episodes.last_mut().map(|last| &mut last.sentences[..])
-            && self.scene.is_some()
-            && only.at < at
-        {
-            (only.at, self.has_changed) = (at, true);
-        }
-    }
-
-    /// Notes an event of a node. Call this before the cluster stores the report.
-    pub fn observe(&mut self, node: NodeId, at: Instant, event: &NodeEvent) {
-        self.news.add(node, at, event, self.scene.is_some());
-    }
-
-    /// Notes the final result of the call that began this episode.
-    pub fn answered(&mut self, episode: u32, at: Instant, result: &Result<Answer, Failure>) {
-        self.calls.answer(episode, at, *result);
-    }
-
-    /// Adds the sentences that have come true, and ends the open episode with its consequence. Reports whether the
-    /// episodes have changed.
-    pub fn update(&mut self, now: Instant, cluster: &Cluster, timing: &Timing) -> bool {
-        self.timing = *timing;
-        self.note_round_trip(now, cluster);
-        let extent = |story: &Story| {
-            let sentences = story.episodes.last().map(|episode| episode.sentences.len());
-            (story.count, sentences, story.is_open())
-        };
-        let before = extent(self);
-        self.advance(now, cluster, false);
-        std::mem::take(&mut self.has_changed) || extent(self) != before
-    }
-
-    /// Reports whether the consequence of a person's action still goes on.
+    /// Reports whether the consequence of an action goes on, or is still to come.
     pub fn is_open(&self) -> bool {
-        self.scene.is_some()
+        self.scene.is_some() || self.awaits_action
     }
 
     /// Returns the last episodes, the oldest first.
@@ -221,6 +151,96 @@ impl Story {
         next.filter(|_| !self.is_open())
     }
 
+    /// Returns what a person beside this node can try before the repair of a cut.
+    pub fn suggestion_at_cut(&self, cluster: &Cluster, beside: NodeId) -> Option<Suggestion> {
+        self.tried.at_cut(cluster, beside)
+    }
+
+    /// Returns when a read began, if one waits.
+    pub fn read_since(&self) -> Option<Instant> {
+        self.calls.read_since()
+    }
+
+    pub(crate) fn has_open_episode(&self) -> bool {
+        self.scene.is_some()
+    }
+
+    /// Reports whether the mere passing of time can add a sentence.
+    pub(crate) fn is_watching(&self) -> bool {
+        self.scene.is_some() || self.news.has_winner
+    }
+
+    /// Begins the episode of an action that is not carried out yet.
+    pub(crate) fn begin(&mut self, at: Instant, action: &Action, cluster: &Cluster) {
+        self.close_before(at, cluster);
+        self.news.forget_entries();
+        let mut scene = Scene::new(at, action.id, Gesture::of(&action.acts, cluster), cluster);
+        self.add_episode(at, scene.gesture.names(action, cluster), self.recall(cluster))
+            .author = Some(action.author);
+        self.calls.add(action);
+        if let Act::Admin(request) = &scene.gesture.first {
+            self.request = Some(Request::new(request.clone(), cluster));
+        }
+        if action.author == Author::Person {
+            scene.explains_majority = matches!(scene.gesture.first, Act::Crash(_)) && !self.tried.has_lost_majority();
+            self.tried.note(&scene.gesture, scene.leader.map(|(id, _)| id), cluster);
+            let beside = action.call().and(action.beside);
+            self.tried.called_beside.retain(|node| Some(*node) != beside);
+            self.tried.called_beside.extend(beside);
+        }
+        self.scene = Some(scene);
+    }
+
+    /// Notes an event of a node.
+    pub(crate) fn observe(&mut self, node: NodeId, at: Instant, event: &NodeEvent) {
+        self.news.add(node, at, event, self.scene.is_some());
+    }
+
+    /// Notes that a node has sent a person's client on.
+    pub(crate) fn note_redirection(&mut self, at: Instant, node: NodeId, leader: Option<NodeId>, cluster: &Cluster) {
+        let leads = |id: &NodeId| *id != node && cluster.node(*id).is_some_and(|it| it.role() == Some(Role::Leader));
+        if let Some(leader) = leader.filter(leads)
+            && self.scene.is_some()
+            && cluster.side_of(node).contains(&leader)
+        {
+            self.news.redirections.push((at, node, leader));
+        }
+    }
+
+    /// Notes that so many calls of the load have ended.
+    pub(crate) fn count_load(&mut self, count: usize, failed: usize) {
+        self.load = (self.load.0.saturating_add(count), self.load.1.saturating_add(failed));
+    }
+
+    /// Adds the sentences that have come true, and ends the open episode with its consequence.
+    pub(crate) fn update(&mut self, now: Instant, cluster: &Cluster) {
+        self.note_round_trip(now, cluster);
+        self.advance(now, cluster, false);
+    }
+
+    /// Ends the open episode, whether its consequence is over or not.
+    pub(crate) fn close(&mut self, now: Instant, cluster: &Cluster) {
+        self.advance(now, cluster, true);
+    }
+
+    /// Closes the story for what happens at an instant. Its last sentences belong to the instant before, whose picture they describe.
+    fn close_before(&mut self, at: Instant, cluster: &Cluster) {
+        let answers = self.calls.open.iter().filter_map(|call| Some(call.result?.0));
+        let last = self.episodes.last().map(Episode::last_instant);
+        self.close(answers.chain(last).fold(just_before(at), Instant::max), cluster);
+    }
+
+    /// Notes that all nodes start anew. Unlike a rollback, a recovery does not undo writes, but `may_lose` them.
+    pub(crate) fn change_history(&mut self, at: Instant, may_lose: bool, cluster: &Cluster) {
+        self.close_before(at, cluster);
+        (self.request, self.news, self.calls) = Default::default();
+        if may_lose {
+            self.ledger.doubt(at)
+        } else {
+            self.ledger.roll_back(at)
+        }
+    }
+
     /// Notes whether slow messages keep the nodes from electing a leader. Between two messages, the finding stays.
     fn note_round_trip(&mut self, now: Instant, cluster: &Cluster) {
         let lacks_leader = steady_leader(cluster).is_none() && shortage(cluster).is_none();
@@ -228,40 +248,58 @@ impl Story {
         self.slow_trip_ms = trip.flatten().filter(|ms| ms * 1_000 > self.timing.election_max.0);
     }
 
-    /// Drops everything after `at`, because the cluster was rolled back to this instant.
-    pub fn roll_back(&mut self, at: Instant) {
+    /// Drops everything after `at`.
+    pub(crate) fn roll_back(&mut self, at: Instant) {
         self.episodes.retain_mut(|episode| {
             episode.sentences.retain(|sentence| sentence.at <= at);
             episode.ended = Some(episode.ended.map_or(at, |ended| ended.min(at)));
             episode.began <= at && !(episode.heading.is_empty() && episode.sentences.is_empty())
         });
-        self.ledger.roll_back(at);
-        (self.scene, self.request) = (None, None);
-        (self.news, self.calls) = Default::default();
-        self.has_changed = true;
+        (self.scene, self.request, self.news, self.calls) = Default::default();
+        (self.has_changed, self.awaits_action) = (true, false);
     }
 
-    /// Begins the episode of a recovery. Call this in place of [`Story::roll_back`], while all nodes are down.
-    pub fn recover(&mut self, at: Instant, cluster: &Cluster) {
-        // Unlike a rollback, a recovery does not undo writes, but loses them. Some can be older than this story.
-        let ledger = std::mem::take(&mut self.ledger);
-        self.roll_back(at);
-        self.ledger = ledger;
-        self.ledger.doubt(at);
-        self.begin(at, Action::Recover, cluster);
+    /// Ends the story with its run, and returns its episodes.
+    pub(crate) fn into_episodes(mut self, at: Instant, violation: Option<Claim>, cluster: &Cluster) -> Vec<Episode> {
+        self.close(at, cluster);
+        self.tell_unprompted(at, cluster, true);
+        if let Some(claim) = violation {
+            self.add_closed(at, "violation", "A guarantee is violated", self.recall(cluster));
+            self.add_sentence(at, cluster.term(), claim);
+        }
+        self.episodes
+    }
+
+    /// Returns the episodes up to `shared_until`, if there is such an instant, followed by those of another run.
+    pub(crate) fn continued(&self, shared_until: Option<Instant>, others: Vec<Episode>) -> Story {
+        let mut story = Story::default();
+        if let Some(at) = shared_until {
+            story.episodes.clone_from(&self.episodes);
+            story.roll_back(at);
+        }
+        let numbers = story.episodes.last().map_or(0, |last| last.number) + 1..;
+        story.episodes.extend(
+            others
+                .into_iter()
+                .zip(numbers)
+                .map(|(episode, number)| Episode { number, ..episode }),
+        );
+        story
     }
 
     /// Tells what has come true. With `is_cut_short`, a new action follows, so the open episode ends in any case.
     fn advance(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
         self.ledger.note(now, cluster);
-        self.end_earlier_calls(now, cluster);
+        self.calls.find_entries(cluster);
         let (Some(scene), Some(episode)) = (&mut self.scene, self.episodes.last_mut()) else {
             return self.tell_unprompted(now, cluster, is_cut_short);
         };
+        let told = episode.sentences.len();
         let mut telling = Telling {
             now,
             cluster,
             timing: self.timing,
+            queue: self.queue,
             scene,
             episode,
             news: &mut self.news,
@@ -270,166 +308,53 @@ impl Story {
             ledger: &mut self.ledger,
             drafts: Vec::new(),
         };
-        if telling.advance(is_cut_short) {
-            let last = episode.sentences.iter().map(|sentence| sentence.at).max();
-            episode.ended = Some(now.max(last.unwrap_or(episode.began)));
-            self.tried.note_outcome(cluster);
-            self.scene = None;
+        let is_over = telling.advance(is_cut_short);
+        self.has_changed |= is_over || episode.sentences.len() > told;
+        if is_over {
+            // Before the first leader, a person who starts the nodes one by one has lost nothing.
+            if shortage(cluster).is_some() && (scene.leader.is_some() || cluster.commit_index().0 > 0) {
+                self.tried.note_lost_majority();
+            }
+            (episode.ended, self.scene) = (Some(now), None);
+            self.note_said();
         }
     }
 
-    /// Tells the results of earlier calls under their own headings. A call stays for the open episode if its action may
-    /// have decided the result.
-    fn end_earlier_calls(&mut self, now: Instant, cluster: &Cluster) {
-        let scene = self.scene.as_ref();
-        if !self.calls.has_earlier(self.count + 1) {
-            return;
+    /// Adds an episode with this title and heading. An election is told after its end, but episodes never overlap.
+    fn add_episode(&mut self, mut began: Instant, (title, heading): (String, String), recall: Recall) -> &mut Episode {
+        if let Some(last) = self.episodes.last_mut() {
+            began = began.max(last.last_instant());
+            last.ended = last.ended.min(Some(began));
         }
-        let is_call = scene.is_some_and(|scene| matches!(scene.gesture.first, Action::Call(_)));
-        let keeps_leader = scene.is_some_and(|scene| scene.keeps_leader(cluster));
-        let earlier = self.episodes.iter_mut().rev().skip(usize::from(scene.is_some()));
-        for episode in earlier.filter(|episode| episode.places_taken() < SENTENCES_MAX) {
-            let Some(call) = self.calls.of(episode.number) else {
-                continue;
-            };
-            let Some(mut claim) = call.answer(cluster) else {
-                continue;
-            };
-            let waits = |told: &Sentence| {
-                matches!(
-                    told.claim,
-                    Claim::Waits { .. } | Claim::Stranded { .. } | Claim::CannotCommit { .. }
-                )
-            };
-            let has_waited = call.was_stranded || episode.sentences.iter().any(waits);
-            let mut is_usual = keeps_leader && !has_waited && !call.has_older_entry(cluster);
-            if let Claim::Answered { detour, .. } = &mut claim
-                && !is_call
-            {
-                is_usual &= detour.take().is_none();
-            }
-            if let Claim::Answered {
-                operation: Operation::Write(_),
-                result: Ok(_),
-                detour,
-                ..
-            } = &mut claim
-                && (has_waited || !(is_call || is_usual))
-            {
-                // The list would else read as if the write had succeeded before the next action.
-                detour.get_or_insert(Detour::Later);
-            }
-            if !std::mem::replace(&mut call.has_ending, true) {
-                let (at, term) = (now, cluster.term());
-                episode.sentences.push(Sentence { at, term, claim });
-                self.has_changed = true;
-            }
-            if is_call || is_usual {
-                self.calls.forget(episode.number);
-            }
-        }
-    }
-
-    /// Tells elections, late answers and the need for a recovery while no episode is open.
-    fn tell_unprompted(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
-        let wait = if is_cut_short {
-            Duration(0)
-        } else {
-            self.timing.election_min
+        self.episodes
+            .drain(..self.episodes.len().saturating_sub(EPISODES_MAX - 1));
+        (self.count, self.has_changed) = (self.count + 1, true);
+        self.said = Said {
+            anything: true,
+            ..Said::default()
         };
-        self.tell_resignation();
-        while let Some(won) = self.news.take_election(now, wait, &self.timing) {
-            let claim = Claim::Elected {
-                leader: won.leader,
-                term: won.term,
-                is_alone: won.is_alone,
-            };
-            self.add_episode(format!("{} is elected", won.leader), won.began, Some(won.ended));
-            self.add_sentence(won.at, won.term, claim);
-            let leader = cluster
-                .leader()
-                .filter(|leader| (leader.id, leader.term()) == (won.leader, won.term));
-            let round_trip_ms = cluster.flights.round_trip_ms(won.at, now);
-            if let Some(claim) = leader.and_then(|leader| ending::stretched(leader, round_trip_ms, &self.timing)) {
-                let at = now.max(won.ended);
-                self.add_sentence(at, won.term, claim);
-                self.episodes
-                    .last_mut()
-                    .into_iter()
-                    .for_each(|last| last.ended = Some(at));
-            }
-        }
-        if self.request.as_ref().is_some_and(|open| open.is_fulfilled(cluster)) {
-            self.request = None;
-        }
-        if self.calls.are_answered(None, cluster)
-            && let Some(claim) = self.calls.take_answers(None, cluster)
-        {
-            let title = match claim {
-                Claim::Answered {
-                    result: Err(Failure::OutcomeUnknown | Failure::Cancelled),
-                    ..
-                } => "request given up",
-                Claim::AnsweredMany { failed: 1.., .. } => "requests end",
-                _ => "late answer",
-            };
-            self.add_episode(title.to_owned(), now, Some(now));
-            self.add_sentence(now, cluster.term(), claim);
-        }
-        self.tell_awaited_recovery(now, cluster);
-    }
-
-    /// Tells why the cluster waits, unless the last episode has. After a reload, no action has led to this.
-    fn tell_awaited_recovery(&mut self, now: Instant, cluster: &Cluster) {
-        let last = self.episodes.last();
-        let says_why = |told: &Sentence| matches!(told.claim, Claim::LacksData { .. });
-        if !last.is_some_and(|last| last.sentences.iter().any(says_why))
-            && let Some(claim) = ending::awaited_recovery(cluster)
-        {
-            // The clock of a node can be a little ahead of the page's, and episodes do not overlap.
-            let at = last.and_then(|last| last.ended).map_or(now, |ended| ended.max(now));
-            self.add_episode("data is lost".to_owned(), at, Some(at));
-            self.add_sentence(at, cluster.term(), claim);
-        }
-    }
-
-    /// Tells that an old leader has stopped leading, if the last episode has said that it still leads.
-    fn tell_resignation(&mut self) {
-        let Some(last) = self.episodes.last() else { return };
-        let believer = last.sentences.iter().find_map(|told| match told.claim {
-            Claim::StillBelieves { node, .. } => Some(node),
-            _ => None,
-        });
-        let ended = last.ended.unwrap_or(last.began);
-        if let Some(node) = believer
-            && let Some((at, term)) = self.news.take_resignation(node)
-        {
-            // The report may have been late, and episodes do not overlap.
-            self.add_episode(format!("{node} stops leading"), at.max(ended), Some(at.max(ended)));
-            self.add_sentence(at, term, Claim::StepsDown { node, newer: None });
-        }
-    }
-
-    fn add_episode(&mut self, title: String, began: Instant, ended: Option<Instant>) {
-        if self.episodes.len() >= EPISODES_MAX {
-            self.episodes.remove(0);
-        }
-        self.count += 1;
+        let position = self.episodes.len();
         self.episodes.push(Episode {
             number: self.count,
             title,
-            heading: String::new(),
-            call: None,
-            beside: None,
+            heading,
+            author: None,
+            recall,
             began,
-            ended,
+            ended: None,
             sentences: Vec::new(),
         });
+        &mut self.episodes[position]
     }
 
-    fn add_sentence(&mut self, at: Instant, term: Term, claim: Claim) {
-        if let Some(episode) = self.episodes.last_mut() {
-            episode.sentences.push(Sentence { at, term, claim });
+    /// Remembers what a later episode needs to know of the last one.
+    fn note_said(&mut self) {
+        for told in self.episodes.last().iter().flat_map(|last| &last.sentences) {
+            match told.claim {
+                Claim::StillBelieves { node, .. } => self.said.believer = Some(node),
+                Claim::LacksData { .. } => self.said.lacks_data = true,
+                _ => self.said.dropped = told.claim.dropped_entry().or(self.said.dropped),
+            }
         }
     }
 }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::fmt::{self, Display, Formatter};
 
 use netem::Fate;
-use node::protocol::{DropReason, MessageAction, MessageId, MessageSummary, NodeEvent};
+use node::protocol::{Arriving, DropReason, MessageAction, MessageId, MessageSummary, NodeEvent};
 use raft_core::{Duration, Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
@@ -101,6 +101,19 @@ impl Display for Traffic {
 }
 
 impl Flight {
+    /// Returns a message that its receiver has, and that is not due yet.
+    pub fn to(receiver: NodeId, arriving: &Arriving) -> Flight {
+        Flight {
+            id: arriving.message,
+            to: receiver,
+            sent: arriving.sent,
+            due: arriving.arrives,
+            ends: arriving.arrives,
+            arrives: true,
+            summary: arriving.summary,
+        }
+    }
+
     /// Reports whether it is a heartbeat. These are drawn small, because there are many.
     pub fn is_heartbeat(&self) -> bool {
         matches!(self.summary, MessageSummary::Heartbeat { .. })
@@ -227,7 +240,9 @@ impl Flights {
 
     /// Returns twice the flight time of the fastest message between two instants, rounded down to ten milliseconds.
     pub(crate) fn round_trip_ms(&self, from: Instant, until: Instant) -> Option<u64> {
-        let arriving = self.between(from, until).filter(|flight| flight.arrives);
+        let arriving = self
+            .between(from, until)
+            .filter(|flight| flight.arrives && flight.due != Instant::NEVER);
         arriving
             .map(|flight| flight.due.since(flight.sent).0 / 5_000 * 10)
             .min()

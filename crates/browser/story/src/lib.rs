@@ -1,7 +1,7 @@
 //! The story of a run: events and actions go in, episodes of typed claims come out.
 //!
-//! A [`Cluster`](cluster::Cluster) is the state that the nodes have reported. A [`Story`] tells what follows from each
-//! action, and [`Lanes`](lanes::Lanes) keep what the folded timeline draws.
+//! The [`journal`] has what was done to the nodes, and a [`Cluster`](cluster::Cluster) the state that they have reported. The
+//! [`Teller`] turns both into a [`Story`], and into the [`Lanes`](lanes::Lanes) that the folded timeline draws.
 //!
 //! *Architecture Invariant:* no clock and no browser. The story tells what nodes and clients reported, and decides
 //! nothing about Raft.
@@ -16,16 +16,21 @@ pub mod cluster;
 pub mod diagnosis;
 mod episodes;
 pub mod flights;
+pub mod journal;
 pub mod lanes;
 pub mod members;
 pub mod message_words;
 pub mod quorum;
 pub mod recovery;
 pub mod requests;
+mod teller;
 mod told_run;
+pub mod viewpoint;
 pub mod what_if;
 pub mod write_words;
 
 pub use diagnosis::Shortage;
 pub use episodes::*;
+pub use journal::{Act, Setting};
+pub use teller::{NodeNews, Teller};
 pub use told_run::{RunStory, ToldRun};

@@ -5,10 +5,12 @@ use raft_core::{Duration, Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
-use crate::episodes::{Claim, Episode, Sentence};
+use crate::episodes::{Claim, Episode, Recall, Sentence};
+use crate::journal::just_before;
+use crate::viewpoint::Viewpoint;
 use crate::what_if::{Change, Ending, Kind};
 
-/// How long a passage lasts beyond its last episode. The story of a replay can end a moment later than that of the live run.
+/// How long a passage lasts beyond its last episode. Its last messages arrive meanwhile.
 const TAIL: Duration = Duration::from_millis(30);
 
 /// One or several episodes in a row.
@@ -22,15 +24,21 @@ pub struct Passage {
     pub until: Instant,
     /// What the person has read of it.
     pub sentences: Vec<Sentence>,
-    /// The same with its headings.
-    pub episodes: Vec<Episode>,
-    /// Whether the live nodes keep their logs in files. Their inputs do not say so.
-    pub has_disks: bool,
+    /// What the story knew at its beginning.
+    pub recall: Recall,
 }
 
 impl Passage {
     /// Returns the episodes between two positions of a story that ends at `end`.
     pub fn of(run: RunId, all: &[Episode], (first, last): (usize, usize), end: Instant) -> Option<Passage> {
+        // An instant cannot be divided, so the episodes that share its first or its last instant belong to the passage.
+        let began = all.get(first)?.began;
+        let first = all[..first]
+            .iter()
+            .rposition(|it| it.began < began)
+            .map_or(0, |before| before + 1);
+        let is_joined = |pair: &&[Episode]| pair[1].author.is_some() && pair[0].ended >= Some(pair[1].began);
+        let last = last + all.get(last..)?.windows(2).take_while(is_joined).count();
         let episodes = all.get(first..=last)?;
         let (opening, closing) = (episodes.first()?, episodes.last()?);
         let earliest = all[..first]
@@ -59,19 +67,14 @@ impl Passage {
             .ended
             .map_or(end, |ended| ended + TAIL)
             .min(next)
-            .max(closing.began);
-        let mut episodes = episodes.to_vec();
-        for episode in &mut episodes {
-            episode.sentences.retain(|told| told.at <= until);
-            episode.ended = Some(episode.ended.map_or(until, |ended| ended.min(until)));
-        }
+            .max(closing.ended.unwrap_or(closing.began));
+        let sentences = episodes.iter().flat_map(|episode| episode.sentences.clone()).collect();
         Some(Passage {
             run,
             from,
             until,
-            sentences: episodes.iter().flat_map(|episode| episode.sentences.clone()).collect(),
-            episodes,
-            has_disks: true,
+            sentences,
+            recall: opening.recall.clone(),
         })
     }
 
@@ -82,11 +85,6 @@ impl Passage {
             _ => None,
         })
     }
-}
-
-/// Returns the last instant at which nothing of an instant has happened yet.
-pub fn just_before(at: Instant) -> Instant {
-    Instant(at.0.saturating_sub(1))
 }
 
 /// A request of the page. Each comment names the answer.
@@ -144,6 +142,8 @@ pub struct Pair {
 pub struct Still {
     /// The nodes and their messages.
     pub shown: Shown,
+    /// What the journal says of this instant.
+    pub viewpoint: Viewpoint,
     /// The rules that they follow.
     pub rules: Rules,
     /// Their longest election timeout.

@@ -5,6 +5,7 @@ use raft_core::Instant;
 use serde::{Deserialize, Serialize};
 
 use crate::episodes::{Episode, Story};
+use crate::journal::Journal;
 use crate::lanes::Lanes;
 
 /// What the recorder has told of a run other than the live one.
@@ -24,6 +25,8 @@ pub struct ToldRun {
     pub episodes: Vec<Episode>,
     /// The lanes after the shared part.
     pub lanes: Lanes,
+    /// The journal, with the shared part.
+    pub journal: Journal,
 }
 
 /// The whole story of a run other than the live one.
@@ -45,12 +48,14 @@ pub struct RunStory {
     pub story: Story,
     /// Its lanes, with the shared part.
     pub lanes: Lanes,
+    /// The journal, with the shared part.
+    pub journal: Journal,
 }
 
 impl ToldRun {
     /// Puts the shared part of the live run's story and lanes in front.
     pub fn after(self, live: &Story, live_lanes: &Lanes) -> RunStory {
-        let own = self.episodes.iter().filter(|it| !it.is_stand_in()).count() as u32;
+        let own = self.episodes.len() as u32;
         let story = live.continued(self.shared_until, self.episodes);
         RunStory {
             run: self.run,
@@ -60,6 +65,7 @@ impl ToldRun {
             node_count: self.node_count,
             first_own: story.episodes().last().map_or(0, |last| last.number) + 1 - own,
             story,
+            journal: self.journal,
             lanes: match self.shared_until {
                 Some(at) => live_lanes.continued(at, self.lanes),
                 None => self.lanes,

@@ -1,16 +1,18 @@
 //! What could have gone otherwise in an episode, and how that ends: as data, and in words.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-use ftqueue::Operation;
+use ftqueue::{Answer, Operation, Write};
 use node::protocol::QueueSummary;
 use raft_core::{Duration, Instant, NodeId, Rule, Rules, Standing, Term};
 use serde::{Deserialize, Serialize};
-use trace::Guarantee;
+use trace::{ClientEvent, Guarantee};
 
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{is_reached, reaches_majority, takes_part, works};
 use crate::episodes::{NAMED_MAX, call_name, listed, named};
+use crate::journal::{Journal, Record};
 
 /// A kind of [`Change`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,6 +113,8 @@ pub struct Outcome {
     pub queues: Option<Vec<QueueSummary>>,
     /// The first guarantee that was violated.
     pub violation: Option<Guarantee>,
+    /// An item whose push was confirmed, that nobody has taken, and that the leader lacks.
+    pub lost: Option<i64>,
     /// A call without an answer.
     pub waiting: Option<Operation>,
     /// Whether the checkers have judged it, and all rules are on.
@@ -132,9 +136,40 @@ impl Outcome {
             leader: leader.map(|node| (node.id, node.term())),
             queues: informed.map(|node| node.queues.queues.iter().filter(|it| it.size > 0).cloned().collect()),
             violation,
+            lost: None,
             waiting,
             is_judged: is_judged && cluster.rules == Rules::default(),
         }
+    }
+
+    /// Looks for a lost item among the calls of a journal. Only a run with a violation can have one.
+    pub fn find_lost_item(&mut self, cluster: &Cluster, journal: &Journal) {
+        let is_informed = |leader: &&Node| self.violation.is_some() && leader.last_committed() == leader.last_index();
+        let Some(leader) = cluster.leader().filter(is_informed) else {
+            return;
+        };
+        let (mut open, mut owed) = (BTreeMap::new(), BTreeMap::<_, usize>::new());
+        for (_, record) in journal.entries() {
+            match record {
+                // A pop may have taken the item.
+                Record::Begun(_, _, Operation::Write(Write::Pop { .. })) => return,
+                Record::Begun(_, client, operation) => drop(open.insert(client, operation)),
+                Record::Client(client, ClientEvent::Returned(Ok(Answer::Pushed))) => {
+                    if let Some(&Operation::Write(Write::Push { qid, item })) = open.remove(client) {
+                        *owed.entry((qid, item)).or_default() += 1;
+                    }
+                }
+                _ => {}
+            }
+        }
+        self.lost = owed.into_iter().find_map(|((qid, item), count)| {
+            let queue = leader
+                .queues
+                .queues
+                .iter()
+                .find(|queue| queue.qid == qid && queue.items.len() as u64 == queue.size)?;
+            (queue.items.iter().filter(|own| **own == item).count() < count).then_some(item)
+        });
     }
 
     /// Counts the items in all queues.
@@ -186,14 +221,20 @@ impl Ending {
                 _ => format!("The number of items is {now} instead of {was}."),
             },
         );
-        [verdict, leader, items].into_iter().flatten().collect()
+        let lost = other
+            .lost
+            .filter(|_| real.lost != other.lost)
+            .map(|item| format!("The push of {item} was confirmed, but the leader’s queue lacks it."));
+        [lost, verdict, leader, items].into_iter().flatten().collect()
     }
 
     /// Returns a sentence about what is true in both, if anything is.
     pub fn common(&self) -> Option<String> {
         let Ending { real, other } = self;
         let holds = |it: &Outcome| it.is_judged && it.violation.is_none();
-        match real.queues.as_deref().filter(|_| real.queues == other.queues) {
+        // After a violation, the nodes of one run can have different queues.
+        let are_equal = real.queues == other.queues && real.violation.or(other.violation).is_none();
+        match real.queues.as_deref().filter(|_| are_equal) {
             Some([queue]) if queue.size == 1 => Some(format!("In both, {} is kept.", listed(&queue.items))),
             Some([queue]) if queue.size <= NAMED_MAX as u64 => {
                 Some(format!("In both, {} are kept.", listed(&queue.items)))

@@ -162,6 +162,7 @@ impl Host {
             recovery,
         } = recovered;
         run_loop.messages.push(FromNode::Booted { storage, recovery });
+        run_loop.report_each_step();
         *self.stage.borrow_mut() = Stage::Running(run_loop);
         self.run_turn();
     }

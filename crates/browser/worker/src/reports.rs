@@ -36,7 +36,7 @@ impl Reports {
                 can_wait = false;
                 continue;
             };
-            report.events.retain(|(_, event)| event.is_shown_live());
+            report.keep_shown_events();
             let before = self.status.replace(report.status.clone());
             can_wait &= before.is_some_and(|before| is_routine(report, &before));
         }
@@ -69,14 +69,8 @@ fn is_routine(report: &Report, before: &Status) -> bool {
         && report.events.iter().all(|(_, event)| is_heartbeat(event))
 }
 
-/// Returns the messages of both batches. A report that waits gives its events to the next, which has a later status.
+/// Returns the messages of both batches.
 fn joined(mut waiting: Batch<FromNode>, mut later: Batch<FromNode>) -> Batch<FromNode> {
-    if let ([FromNode::Report(routine)], [FromNode::Report(next), ..]) = (&mut *waiting.messages, &mut *later.messages)
-    {
-        routine.events.append(&mut next.events);
-        next.events = std::mem::take(&mut routine.events);
-        waiting.messages.clear();
-    }
     waiting.messages.append(&mut later.messages);
     waiting.sent_at = waiting.sent_at.max(later.sent_at);
     waiting

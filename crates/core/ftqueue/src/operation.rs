@@ -51,6 +51,15 @@ impl Operation {
             Operation::Read(Read::GetQid { .. }) => None,
         }
     }
+
+    /// Directs the operation to another queue, if it names one by its id.
+    pub fn set_qid(&mut self, to: QueueId) {
+        if let Operation::Write(Write::Push { qid, .. } | Write::PushAll { qid, .. } | Write::Pop { qid })
+        | Operation::Read(Read::Top { qid } | Read::Qsize { qid }) = self
+        {
+            *qid = to;
+        }
+    }
 }
 
 /// Operations that change a queue.

@@ -109,7 +109,7 @@ pub enum FromNode {
         /// What helps.
         remedy: Remedy,
     },
-    /// The events and changes since the last report. Sent at most every [`REPORT_INTERVAL_MS`].
+    /// The events and changes since the last report. A server or a busy Worker sends one at most every [`REPORT_INTERVAL_MS`].
     Report(Box<Report>),
     /// The reply to the request of a client.
     Reply {

@@ -9,6 +9,7 @@
 //! - *One flush a turn:* a disk can be so slow that a node which only flushed would never read its messages.
 
 mod start;
+mod step_reports;
 mod whole_state;
 
 use std::mem;
@@ -25,6 +26,7 @@ use crate::record::TapeSegment;
 use crate::storage::Storage;
 
 pub use start::start;
+use step_reports::StepReports;
 pub use whole_state::WholeState;
 
 /// The environment of a node in real time: wall clock, connections to peers, and the recorder of its inputs.
@@ -124,6 +126,8 @@ pub struct RunLoop<P: Platform> {
     pub reported_wall_ms: f64,
     /// The time since which a marker waits in the outbox, in wall milliseconds. `None`: no marker waits.
     pub marker_wall_ms: Option<f64>,
+    /// `Some` after [`RunLoop::report_each_step`].
+    step_reports: Option<StepReports>,
 }
 
 impl<P: Platform> RunLoop<P> {
@@ -140,6 +144,25 @@ impl<P: Platform> RunLoop<P> {
             synced: None,
             reported_wall_ms: 0.0,
             marker_wall_ms: None,
+            step_reports: None,
+        }
+    }
+
+    /// Reports the state at the boot, and from now on that after each flush, as long as the node is not busy.
+    pub fn report_each_step(&mut self) {
+        self.step_reports = Some(StepReports::default());
+        self.report_step();
+    }
+
+    fn report_step(&mut self) {
+        if let Some(reports) = &mut self.step_reports
+            && self.node.has_urgent_news()
+            && reports.allows(self.platform.wall_ms())
+            && let Some(report) = self.node.take_report(self.node.now())
+        {
+            self.reported_wall_ms = self.platform.wall_ms();
+            self.record_steps();
+            self.messages.push(FromNode::Report(Box::new(report)));
         }
     }
 
@@ -150,7 +173,7 @@ impl<P: Platform> RunLoop<P> {
     /// 3. The new records are written and flushed, once.
     /// 4. After a quick flush, the messages that depended on it are sent at once. After a slow flush, the next turn sends them, together
     ///    with the response to everything that has arrived meanwhile.
-    /// 5. The node reports to its observer, at most every [`REPORT_INTERVAL_MS`].
+    /// 5. The node reports what is left to its observer, at most every [`REPORT_INTERVAL_MS`].
     ///
     /// # Errors
     /// The disk failed. Which records are durable is unknown, so the node must not continue.
@@ -170,12 +193,14 @@ impl<P: Platform> RunLoop<P> {
         self.report_flush_to_node();
         self.tick();
         self.node.flush(&mut self.outbox);
+        self.report_step();
         self.carry_out(post)?;
         let took_us = self.synced.map(|(_, wall_us)| wall_us);
         let stalled = took_us.is_some_and(|wall_us| wall_us > STALL_US);
         if took_us.is_some() && !stalled {
             self.report_flush_to_node();
             self.node.flush(&mut self.outbox);
+            self.report_step();
             self.send_outbox(post);
         }
         let report_due = self.report();
@@ -318,7 +343,7 @@ impl<P: Platform> RunLoop<P> {
     }
 
     /// Sends the replies and frames of the outbox. Replies go first: a client waits for them, and the frames beside them mostly announce a commit.
-    /// A report takes the observer longer to process, so it follows in a batch of its own.
+    /// The report of a busy node takes the observer longer to process, so it follows in a batch of its own.
     fn send_outbox(&mut self, post: &dyn Fn(Batch<FromNode>)) {
         if self.outbox.frames.is_empty() && self.outbox.replies.is_empty() && self.outbox.leading.is_none() {
             return;

@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use ftqueue::{Operation, Sequence, SessionId};
+use ftqueue::{Answer, Label, Operation, QueueError, QueueId, Sequence, SessionId, Write};
 use node::client::{Client, Failure};
 use node::protocol::{Request, RequestId};
 use raft_core::{Instant, NodeId};
@@ -18,6 +18,16 @@ const RECENT_MAX: usize = 8;
 /// let the queue grow without limit.
 const WAITING_MAX: usize = 1024;
 
+/// An operation that waits for a client.
+#[derive(Clone, Debug)]
+pub(crate) struct Order {
+    pub(crate) operation: Operation,
+    /// The label of its queue, if the id is unknown.
+    pub(crate) label: Option<Label>,
+    /// The number by which its sender finds it again.
+    pub(crate) ticket: Option<usize>,
+}
+
 /// A client with its queue of operations.
 ///
 /// Give it operations with `enqueue`, and call `work` after everything that happens to `client`: it reports results to
@@ -29,7 +39,11 @@ pub(crate) struct SimClient {
     /// The node on whose side the client stands until it is idle. Without one, it reaches all members.
     pub(crate) beside: Option<NodeId>,
     pub(crate) number: u16,
-    waiting: VecDeque<Operation>,
+    waiting: VecDeque<Order>,
+    /// The last queue that it has created.
+    created: Option<(Label, QueueId)>,
+    /// The tickets of the operations that it has begun, each with the instant.
+    pub(crate) begun: Vec<(Instant, usize)>,
     call: Option<(CallId, Operation)>,
     /// The session and number of the present call's write, once it was sent.
     key: Option<(SessionId, Sequence)>,
@@ -46,6 +60,8 @@ impl SimClient {
             beside: None,
             number,
             waiting: VecDeque::new(),
+            created: None,
+            begun: Vec::new(),
             call: None,
             key: None,
             session: None,
@@ -66,8 +82,20 @@ impl SimClient {
     }
 
     /// Adds an operation to the client's queue.
-    pub(crate) fn enqueue(&mut self, operation: Operation) {
-        self.waiting.push_back(operation);
+    pub(crate) fn enqueue(&mut self, order: Order) {
+        self.waiting.push_back(order);
+    }
+
+    /// Returns the next operation to begin. Before one with an unknown label, that is the creation of its queue, whose answer is the id.
+    fn next_operation(&mut self, now: Instant) -> Option<Operation> {
+        let order = self.waiting.front_mut()?;
+        match (order.label, self.created) {
+            (Some(label), Some((known, qid))) if label == known => order.operation.set_qid(qid),
+            (Some(label), _) => return Some(Operation::Write(Write::CreateQueue { label })),
+            (None, _) => {}
+        }
+        self.begun.extend(order.ticket.map(|ticket| (now, ticket)));
+        self.waiting.pop_front().map(|order| order.operation)
     }
 
     /// Reports whether the client's queue is full.
@@ -109,10 +137,21 @@ impl SimClient {
                     Err(Failure::Cancelled | Failure::KeyReused) => history.never_sent(call, now),
                     Err(Failure::OutcomeUnknown) => history.give_up(call, now),
                 }
+                match (&done.operation, done.result) {
+                    (
+                        &Operation::Write(Write::CreateQueue { label }),
+                        Ok(Answer::Qid(qid)) | Err(Failure::Queue(QueueError::LabelTaken { qid })),
+                    ) => self.created = Some((label, qid)),
+                    // No queue has this id, so the operations for the label fail, too.
+                    (&Operation::Write(Write::CreateQueue { label }), Err(Failure::Queue(_))) => {
+                        self.created = Some((label, QueueId(0)))
+                    }
+                    _ => {}
+                }
                 answered += u64::from(matches!(done.result, Ok(_) | Err(Failure::Queue(_))));
             }
             if self.call.is_none()
-                && let Some(operation) = self.waiting.pop_front()
+                && let Some(operation) = self.next_operation(now)
                 && self.client.submit(now, operation.clone()).is_ok()
             {
                 self.call = Some((history.invoke(self.number, operation.clone(), now), operation));

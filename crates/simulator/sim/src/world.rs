@@ -495,8 +495,19 @@ impl<'a> World<'a> {
 
     /// Gives an operation to a client, which carries it out after those that it already has.
     pub(crate) fn submit(&mut self, client: u16, operation: ftqueue::Operation) {
+        self.order(
+            client,
+            crate::clients::Order {
+                operation,
+                label: None,
+                ticket: None,
+            },
+        );
+    }
+
+    fn order(&mut self, client: u16, order: crate::clients::Order) {
         let position = usize::from(client) % self.callers.len();
-        self.callers[position].enqueue(operation);
+        self.callers[position].enqueue(order);
         self.client_works(position);
         self.refresh_deadlines(due::Touched::Client(position));
     }

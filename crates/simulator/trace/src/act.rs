@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use ftqueue::Operation;
+use ftqueue::{Label, Operation};
 use netem::LinkSettings;
 use node::protocol::{AdminRequest, MessageAction, MessageId};
 use raft_core::{Duration, Features, LogIndex, NodeId, Rules, Timing};
@@ -82,6 +82,9 @@ pub enum SimulatedFault {
     SubmitBeside(NodeId, Operation),
     /// Keeps a call that a branch continues on the side of a node. The number is that of its client.
     Confine(u16, Operation, NodeId),
+    /// Like `SubmitBeside`, which earlier releases have stored, but the client knows it if this node leads. With a label, the operation is
+    /// for that queue, and the client first creates it.
+    Call(NodeId, Option<Label>, Operation),
 }
 
 /// A change of a node that no fault of Raft's model causes. A run with one is *altered*, and must be labelled as such wherever it is shown.
@@ -129,7 +132,9 @@ impl fmt::Display for SimulatedFault {
             SimulatedFault::LostAnswers(false) => f.write_str("answers reach clients again"),
             SimulatedFault::GiveUp => f.write_str("the clients give up"),
             SimulatedFault::SubmitTo(node, operation) => write!(f, "send {} to {node}", operation.short()),
-            SimulatedFault::SubmitBeside(node, operation) => write!(f, "{} on the side of {node}", operation.short()),
+            SimulatedFault::SubmitBeside(node, operation) | SimulatedFault::Call(node, _, operation) => {
+                write!(f, "{} on the side of {node}", operation.short())
+            }
             SimulatedFault::Confine(_, operation, node) => {
                 write!(f, "{} stays on the side of {node}", operation.short())
             }

@@ -63,6 +63,8 @@ pub fn lay_out(www: &Path, audience: Audience, out: &Path) -> Result<()> {
     for path in list(www)?.into_iter().filter(|path| !bundles::contain(path)) {
         if path.extension().is_some_and(|extension| extension == "css") && is_for_visitors {
             write(&out.join(&path), &squeezed(&read(&www.join(&path))?))?;
+        } else if path.starts_with("texts") && is_for_visitors {
+            write(&out.join(&path), &without_notes(&read(&www.join(&path))?))?;
         } else if !SOURCES.iter().any(|source| path == Path::new(source)) {
             copy(&www.join(&path), &out.join(&path))?;
         }
@@ -184,6 +186,14 @@ fn without_comments(script: &str) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
+/// Removes the lines of a file of texts that are meant for its authors and translators.
+fn without_notes(texts: &str) -> String {
+    texts
+        .split_inclusive('\n')
+        .filter(|line| !line.starts_with('#'))
+        .collect()
+}
+
 /// Removes comments and indentation from a style sheet.
 fn squeezed(css: &str) -> String {
     let mut plain = String::with_capacity(css.len());
@@ -265,6 +275,12 @@ mod tests {
     fn glue_loses_what_nobody_reads() {
         let script = "/**\n * Says it.\n */\nexport function a() {\n    // Why.\n    return 'b // c';\n}\n";
         assert_eq!(without_comments(script), "export function a() {\nreturn 'b // c';\n}");
+    }
+
+    #[test]
+    fn texts_lose_the_notes_for_their_authors_and_nothing_else() {
+        let texts = "# A note.\n{#n} votes\n= {#n} Stimmen\n\n#\n  entry #3\n";
+        assert_eq!(without_notes(texts), "{#n} votes\n= {#n} Stimmen\n\n  entry #3\n");
     }
 
     #[test]

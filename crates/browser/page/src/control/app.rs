@@ -59,7 +59,7 @@ use crate::state::settings::Settings;
 use crate::state::settings::lateness::Lateness;
 use crate::state::stage::player::Motion;
 use frames::Frames;
-pub(crate) use operations::{Caller, Entered};
+pub(crate) use operations::Caller;
 pub(crate) use recording::{LinkKind, copy_link, link, run_in};
 use rollback::RollbackState;
 use stage::narration::Narration;
@@ -96,7 +96,6 @@ pub(crate) struct App {
     pub(crate) timeline: RefCell<Option<OffscreenCanvas>>,
     /// The message of the cause that a person visits, with its words.
     pub(crate) lit_message: RefCell<Option<(Flight, String)>>,
-    /// Gets each file of the recorder first: see [`App::take_files`].
     /// The story of the live run.
     pub(crate) narration: Narration,
     other_stories: stage::shown_story::OtherStories,

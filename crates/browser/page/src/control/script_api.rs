@@ -13,6 +13,7 @@ use node::protocol::{AdminRequest, Arriving, QueueSummary, RequestId, Status, St
 use page_protocol::{LIVE, Question};
 use raft_core::{Change, Configuration, Duration, Feature, Instant, LogIndex, NodeId, Standing};
 use story::cluster::{Cluster, Node, RunState};
+use story::journal::Author;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, future_to_promise};
 
@@ -412,7 +413,7 @@ fn node(number: &JsValue) -> Result<NodeId, String> {
 }
 
 fn crash(number: JsValue) -> Promise {
-    match node(&number).and_then(|id| app().crash(id)) {
+    match node(&number).and_then(|id| app().crash(id, Author::Script)) {
         Ok(()) => Promise::resolve(&object([("id", number), ("role", "crashed".into())])),
         Err(why) => rejected(&why),
     }
@@ -423,7 +424,7 @@ fn restart(number: JsValue) -> Promise {
         Ok(id) => {
             let app = app();
             // A running node is crashed first, as with two clicks.
-            let _ = app.crash(id);
+            let _ = app.crash(id, Author::Script);
             app.start_and_wait(id)
         }
         Err(why) => rejected(&why),

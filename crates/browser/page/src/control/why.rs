@@ -10,6 +10,7 @@ use wasm_bindgen_futures::JsFuture;
 
 use super::app::app;
 use super::browser::{self, announcer};
+use crate::state::stage::player::Command;
 use crate::state::why::{NO_CAUSE, in_story_order, without_instant};
 
 /// The state of *Why?*. Call [`Questions::ask`], and draw `answer` or `refusal` while `is_open`.
@@ -171,7 +172,7 @@ impl Questions {
                 app.request(Request::Show(run));
                 app.request(Request::LookAt(Some(at)));
             }
-            _ => app.look_at_live(at),
+            _ => app.command(Command::LookAt(page_protocol::LIVE, at)),
         }
     }
 

@@ -1,7 +1,8 @@
 //! The stage: its player, its table of logs, its timeline and its client.
 
-pub mod client_trail;
 pub mod folded_axis;
+pub mod halves;
+pub mod live_story;
 pub mod log_table;
 pub mod needs;
 pub mod pace;

@@ -66,6 +66,7 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         C::Refuses { candidate: node, .. } | C::Disturbed { leader: node, .. } | C::Redirects { node, .. } => {
             value("leads", node)
         }
+        C::Loses { nodes } => value("leads", nodes.first()?),
         C::RaisedTerm { node, .. } | C::KeptTerm { node, .. } => value("term", node),
         C::Lags { node, .. } => value("commit index", node),
         C::Written { leader, index, .. } | C::Lost { leader, index } => value(&format!("entry {index}"), leader),
@@ -106,9 +107,7 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
             ..
         } => of_item(*item, *qid, None),
         C::Done { write, .. } => call("last", write.to_string())?,
-        C::Answered { operation, .. } | C::Retried { operation, .. } | C::OnlyReads { operation } => {
-            call("last", operation.to_string())?
-        }
+        C::Answered { operation, .. } | C::OnlyReads { operation } => call("last", operation.to_string())?,
         C::Waits { operation, .. } | C::Stranded { operation, .. } => call("unanswered", operation.to_string())?,
         C::LeaderSplitOff { .. }
         | C::MajorityRule { .. }
@@ -122,6 +121,8 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         | C::Links { .. }
         | C::Split { .. }
         | C::Set(_)
+        | C::Altered { .. }
+        | C::Pending
         | C::HandsOver { .. }
         | C::PlansLeave { .. }
         | C::Recovered => return None,
@@ -172,6 +173,15 @@ pub fn of_entry(node: &Node, index: LogIndex) -> String {
 pub fn of_item(item: i64, queue: QueueId, node: Option<NodeId>) -> String {
     let node = node.map_or(SOURCE.to_owned(), |node| node.0.to_string());
     format!("item {item} in queue {queue} of node {node}")
+}
+
+/// Returns the end of such a question that tells the item at a position from equal ones. Without it, the question is about the last.
+pub fn occurrence(items: &[i64], position: usize) -> String {
+    let count = |items_so_far: &[i64]| items_so_far.iter().filter(|item| **item == items[position]).count();
+    match count(&items[position..]) {
+        1 => String::new(),
+        _ => format!(", occurrence {}", count(&items[..=position])),
+    }
 }
 
 /// Returns the question about the leader's `nextIndex` for a follower.

@@ -18,6 +18,7 @@ use super::common::widgets::{act, flag, pressed, text};
 use crate::control::app::app;
 use crate::control::browser::{self, announcer};
 use crate::control::why::Questions;
+use crate::state::stage::player::Command;
 use crate::state::why::completed;
 
 /// How long a press lasts until it is a question, in wall milliseconds.
@@ -225,7 +226,7 @@ fn ask(question: &str, source: Option<&Element>) {
             app.request(Request::Show(LIVE));
         }
         if source.is_some_and(|source| is_in(source, ".waiting")) {
-            app.show_present();
+            app.command(Command::ShowPresent);
         }
     }
     let question = completed(question, &app.shown());

@@ -8,4 +8,5 @@ pub(crate) mod focus;
 pub(crate) mod log_terms;
 pub(crate) mod menu;
 pub(crate) mod panel_tabs;
+pub(crate) mod screen;
 pub(crate) mod widgets;

@@ -13,6 +13,7 @@ pub(crate) mod messages;
 pub(crate) mod node_menu;
 pub(crate) mod notes;
 pub(crate) mod painter;
+pub(crate) mod picture;
 pub(crate) mod wall_geometry;
 
 use std::cell::{Cell, RefCell};
@@ -31,11 +32,11 @@ use super::common::{canvas, menu};
 use super::glossary::{self, Spot};
 use crate::control::app::{App, app};
 use crate::control::browser;
-use crate::control::learn::learning::learning;
 use crate::state::glossary::words;
 use crate::state::ring::availability::deposed_leader;
 use crate::state::ring::captions::{Caption, CaptionClaim, caption};
 use crate::state::why;
+use crate::views::common::screen::{Screen, Source};
 use geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
 use messages::message_at;
 use node_menu::{NodeMenu, press};
@@ -75,7 +76,7 @@ pub(crate) fn Ring() -> impl IntoView {
         let (id, is_on_timer) = node_near((x - area.left()) / area.width(), (y - area.top()) / area.width())?;
         Some(why::of_node(if is_on_timer { "timer" } else { "state" }, Some(id)))
     });
-    move || ring_buttons(shown.get())
+    move || ring_buttons(Source::Page, shown.get())
 }
 
 /// Returns the key in the glossary for the timer or the message at a place, given as parts of the stage's width.
@@ -188,17 +189,19 @@ pub(super) fn is_within(event: &Event, selectors: &str) -> bool {
 }
 
 /// Returns the buttons of a ring with so many nodes: links first, then nodes, which lie above them.
-fn ring_buttons(count: usize) -> impl IntoView {
+pub(crate) fn ring_buttons(source: Source, count: usize) -> impl IntoView {
     let members = || (1..=count as u8).map(NodeId);
-    let links = members().filter(|_| count <= DRAWN_MAX).flat_map(|one| {
-        members()
-            .filter(move |other| *other > one)
-            .map(move |other| (one, other))
-    });
+    let links = members()
+        .filter(|_| count <= DRAWN_MAX && source.is_page())
+        .flat_map(|one| {
+            members()
+                .filter(move |other| *other > one)
+                .map(move |other| (one, other))
+        });
     let links: Vec<_> = links
         .map(|(one, other)| view! { <LinkHandle one other count /> })
         .collect();
-    let nodes: Vec<_> = members().map(|id| view! { <NodeButton id count /> }).collect();
+    let nodes: Vec<_> = members().map(|id| view! { <NodeButton source id count /> }).collect();
     (links, nodes)
 }
 
@@ -207,12 +210,12 @@ thread_local! {
 }
 
 #[component]
-fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
+fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
     let (x, y) = centre_of(id, count);
     // As style properties, because the page's security policy allows no style attributes.
     let percent = |part: f64| format!("{:.3}%", part * 100.0);
     let (left, top) = (percent(x), percent(y / ASPECT));
-    let seen = move |show: fn(NodeLook) -> String| text(move |app| show(look(app, id)));
+    let seen = move |show: fn(NodeLook) -> String| source.text(move |screen| show(look(screen, id)));
     let class = seen(|look| {
         let paused = if look.paused { " paused" } else { "" };
         let failed = if look.failure.is_some() { " failed" } else { "" };
@@ -257,8 +260,8 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
     } else {
         "node-caption"
     };
-    let colour = text(move |app| match app.shown().node(id) {
-        Some(node) if would_flicker(app, node) => "var(--dim)".to_owned(),
+    let colour = source.text(move |screen| match screen.cluster.node(id) {
+        Some(node) if would_flicker(screen.is_calm(), node) => "var(--dim)".to_owned(),
         node => canvas::term_variable(node.map_or(Term(0), Node::term)),
     });
     let menu_id = format!("menu-{}", id.0);
@@ -268,7 +271,7 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
         10..=DRAWN_MAX => "seat close",
         _ => "seat dot",
     };
-    let seat = text(move |app| [size, if app.lit_node() == Some(id) { " lit" } else { "" }].concat());
+    let seat = source.text(move |screen| [size, if screen.lit_node() == Some(id) { " lit" } else { "" }].concat());
     view! {
         <div class=seat style:left=left style:top=top style:--out-x=(x - 0.5).to_string() style:--out-y=(y - ASPECT / 2.0).to_string()
             style:--node=(2.0 * node_radius(count)).to_string() style:--c=colour>
@@ -299,12 +302,14 @@ fn NodeButton(id: NodeId, count: usize) -> impl IntoView {
                 <span class="term" data-why=why::of_node("term", Some(id))>{seen(|look| look.term.to_string())}</span>
             </div>
             <div class=caption_class aria-hidden="true">
-                <b>{text(move |app| caption_of(app, id).main)}</b>
-                <span>{text(move |app| caption_of(app, id).more)}</span>
+                <b>{source.text(move |screen| caption_of(screen, id).main)}</b>
+                <span>{source.text(move |screen| caption_of(screen, id).more)}</span>
             </div>
+            {source.is_page().then(|| view! {
             <button class="menu-button" aria-label=format!("Menu of {id}") aria-haspopup="menu" popovertarget=menu_id.clone()
                 on:click=act(move || menu::place_menu(&format!("menu-{}", id.0)))>"⋯"</button>
             <NodeMenu id menu_id />
+            }.into_any())}
         </div>
     }
 }
@@ -374,32 +379,30 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
 
 /// Returns the words at a node in the simple layout. Timers have a number while all nodes wait, and when a lesson asks
 /// for a node.
-fn caption_of(app: &App, id: NodeId) -> Caption {
-    let cluster = app.shown();
-    let Some(node) = cluster.node(id).filter(|_| app.is_simple()) else {
+fn caption_of(screen: &Screen, id: NodeId) -> Caption {
+    let cluster = screen.cluster;
+    let Some(node) = cluster.node(id).filter(|_| screen.is_simple()) else {
         return Caption::default();
     };
-    let is_asked = learning()
-        .lesson
-        .with(|lesson| lesson.iter().flat_map(|it| &it.question).any(|it| it.asks_for_node));
+    let is_asked = screen.lesson(|it| it.question.as_ref().is_some_and(|it| it.asks_for_node)) == Some(true);
     let all_wait = cluster
         .nodes()
         .all(|node| node.role().is_none_or(|role| role == Role::Follower));
-    let shows_timers = !app.is_calm() && (is_asked || all_wait);
-    let mut caption = caption(&cluster, node, shows_timers.then(|| app.shown_at()));
+    let shows_timers = !screen.is_calm() && (is_asked || all_wait);
+    let mut caption = caption(cluster, node, shows_timers.then(|| screen.at()));
     // The words "old leader" would give an answer away.
-    let is_open = (learning().lesson).with(|lesson| lesson.as_ref().is_some_and(|it| it.open_question().is_some()));
+    let is_open = screen.lesson(|it| it.open_question().is_some()) == Some(true);
     if is_open && caption == CaptionClaim::Outdated.words() {
         caption = CaptionClaim::Leads.words();
     }
-    if !node.runs() && (is_asked || browser::is_touch()) {
+    if !node.runs() && (is_asked || browser::is_touch() || screen.page().is_none()) {
         caption.more.clear();
     }
     caption
 }
 
-fn look(app: &App, id: NodeId) -> NodeLook {
-    let cluster = app.shown();
+fn look(screen: &Screen, id: NodeId) -> NodeLook {
+    let cluster = screen.cluster;
     // The page may show a run with fewer nodes since. This button is removed in a moment.
     let unknown = Node::new(id);
     let node = cluster.node(id).unwrap_or(&unknown);
@@ -422,7 +425,7 @@ fn look(app: &App, id: NodeId) -> NodeLook {
         name: node.label(),
         role: node.role_name(),
         word: words::node(node),
-        tag: story::members::tag(&cluster, node),
+        tag: story::members::tag(cluster, node),
         stretch: story::members::stretch(node).unwrap_or_default(),
         is_removed: node.is_removed(),
         sign,

@@ -9,12 +9,13 @@ use page::state::stage::log_table::Detail;
 use page_protocol::{LIVE, Request, ToRecorder};
 use raft_core::{Instant, NodeId, Role, Term};
 use sim::Scenario;
+use story::journal::{Act, Action, ActionId, Author, Record};
 use story::requests::{EpisodeRequest as Ask, Link, Offer, Pair, Passage, Still};
 use story::what_if::{Change, Ending, Hindrance, Kind};
 use story::{Episode, ToldRun};
 use test_kit::page::seeded_run;
 use test_kit::runs::with_every_fault;
-use trace::{ClientEvent, UserAction};
+use trace::{SimulatedFault, UserAction};
 
 use crate::tab::Tab;
 
@@ -32,7 +33,7 @@ fn live_tab(seed: u64, pushes: u64, later: &[(u64, UserAction)]) -> Tab {
     Tab::watching(&seeded_run(5, seed, 20, &actions), 0)
 }
 
-fn reader(link: &Link) -> Tab {
+pub(crate) fn reader(link: &Link) -> Tab {
     let mut tab = Tab::new();
     tab.send(ToRecorder::OpenLink(
         link.fragment.split_once('=').unwrap().1.to_owned(),
@@ -41,11 +42,11 @@ fn reader(link: &Link) -> Tab {
     tab
 }
 
-fn link(tab: &mut Tab, passage: &Passage, change: Option<Change>) -> Link {
+pub(crate) fn link(tab: &mut Tab, passage: &Passage, change: Option<Change>) -> Link {
     decode(&tab.ask(&Ask::Link(passage.clone(), change))).unwrap()
 }
 
-fn story(tab: &mut Tab) -> ToldRun {
+pub(crate) fn story(tab: &mut Tab) -> ToldRun {
     decode(&tab.ask(&Ask::Story)).unwrap()
 }
 
@@ -61,7 +62,7 @@ fn last_live(tab: &mut Tab) -> Passage {
         run: LIVE,
         from: Instant(800_000),
         until: Instant(1_900_000),
-        has_disks: true,
+
         ..Passage::default()
     };
     let told = story(&mut reader(&link(tab, &whole, None)));
@@ -90,13 +91,7 @@ fn stills(tab: &mut Tab, passage: &Passage) -> Vec<Still> {
 
 /// Checks that the link to a passage has its states and its sentences, and returns its length.
 fn check_link(tab: &mut Tab, passage: &Passage, seed: u64) -> usize {
-    // Without the sender's words, the reader's page tells the run anew, as a later build does.
-    let wordless = Passage {
-        episodes: Vec::new(),
-        ..passage.clone()
-    };
-    let (whole, link) = (link(tab, passage, None), link(tab, &wordless, None));
-    assert_eq!(story(&mut reader(&whole)).episodes, passage.episodes, "seed {seed}");
+    let link = link(tab, passage, None);
     let mut reader = reader(&link);
     let told = story(&mut reader);
     let hashes = |stills: Vec<Still>| Vec::from_iter(stills.iter().map(|it| it.shown.hash));
@@ -117,7 +112,7 @@ fn check_link(tab: &mut Tab, passage: &Passage, seed: u64) -> usize {
         "seed {seed}"
     );
     assert!(!reader.verdict().contains('✗'), "seed {seed}: {}", reader.verdict());
-    whole.fragment.len()
+    link.fragment.len()
 }
 
 fn assert_short(what: &str, mut lengths: Vec<usize>) {
@@ -153,14 +148,10 @@ fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, ending: &Endin
         ending.other.violation.is_some(),
         "{change:?}"
     );
-    for (run, at, outcome) in [
-        (branch, pair.ends[1].shown.at, &ending.other),
-        (passage.run, passage.until, &ending.real),
-    ] {
-        tab.send(ToRecorder::Do(Request::Show(run)));
-        tab.send(ToRecorder::Do(Request::LookAt(Some(at))));
-        let leaders: Vec<(NodeId, Term)> = tab
-            .cluster()
+    assert_eq!(pair.ends[0].shown.at, pair.ends[1].shown.at);
+    tab.send(ToRecorder::Do(Request::LookAt(Some(pair.ends[1].shown.at))));
+    for (cluster, outcome) in [(tab.cluster(), &ending.other), (&pair.ends[0].cluster(), &ending.real)] {
+        let leaders: Vec<(NodeId, Term)> = cluster
             .nodes()
             .filter(|it| it.role() == Some(Role::Leader))
             .map(|it| (it.id, it.term()))
@@ -170,7 +161,7 @@ fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, ending: &Endin
             "{change:?}: {outcome:?}"
         );
         let has = |queue| {
-            tab.cluster()
+            cluster
                 .nodes()
                 .any(|node| node.is_up() && node.queues.queues.contains(queue))
         };
@@ -182,6 +173,7 @@ fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, ending: &Endin
             "{ending:?}"
         );
     }
+    tab.send(ToRecorder::Do(Request::Show(passage.run)));
     tab.send(ToRecorder::Do(Request::Delete(branch)));
     pair
 }
@@ -394,19 +386,15 @@ fn a_figure_has_the_colours_of_the_page_and_its_texts_stay_text() {
 fn a_what_if_of_a_link_continues_a_push_from_before_the_link() {
     let mut tab = live_tab(1, 1, &[(10, UserAction::Crash(ONE))]);
     let passage = last_live(&mut tab);
-    let (at, push): (_, ftqueue::Operation) = (Instant(passage.from.0 - 100), "push 1 7".parse().unwrap());
-    tab.send(ToRecorder::Confined(at, push.clone(), ONE));
-    tab.send(ToRecorder::ClientEvents(vec![(at, 0, ClientEvent::Invoked(push))]));
+    tab.push(Instant(passage.from.0 - 100), 7, ONE, Some(0));
+    tab.write(
+        passage.from,
+        Record::Action(Action::new(ActionId(1), Author::Person, Act::Crash(ONE))),
+    );
     let mut reader = reader(&link(&mut tab, &passage, None));
     let theirs = passages(&story(&mut reader)).remove(0);
     let (_, change, ending) = offers(&mut reader, &theirs).remove(0);
-    assert!(
-        ending
-            .differences()
-            .concat()
-            .contains("The queue has 42 and 7 instead of 42."),
-        "{ending:?}"
-    );
+    assert_eq!(ending.other.queues.as_ref().unwrap()[0].items, [42, 7]);
     let pair = check_ending(&mut reader, &theirs, change, &ending);
     let told: String = pair.tracks[1]
         .iter()
@@ -447,12 +435,16 @@ fn a_stored_link_of_real_workers_keeps_its_states_and_its_ending() {
 
 #[test]
 fn a_link_with_changed_bytes_is_shown_or_refused() {
-    let body = recorder::episode_body_of(STORED).unwrap();
-    for round in 0..sweep::size(40, 600) {
+    let mut tab = live_tab(1, 1, &[(10, UserAction::Crash(ONE))]);
+    let passage = last_live(&mut tab);
+    let own = link(&mut tab, &passage, None).fragment;
+    let bodies = [STORED, own.split_once('=').unwrap().1].map(|text| recorder::episode_body_of(text).unwrap());
+    for round in 0..sweep::size(80, 1_200) {
+        let (version, body) = &bodies[round % 2];
         let (mut changed, mut reader) = (body.clone(), Tab::new());
         changed[round * 7_919 % body.len()] ^= 1 << (round / 3 % 8);
         reader.send(ToRecorder::Do(Request::SendStories(true)));
-        reader.send(ToRecorder::OpenLink(recorder::episode_link_with(&changed)));
+        reader.send(ToRecorder::OpenLink(recorder::episode_link_with(*version, &changed)));
         assert!(reader.shown.is_some() || !reader.notices.is_empty(), "round {round}");
     }
 }
@@ -464,4 +456,37 @@ fn the_first_branch_of_a_link_has_the_number_one() {
     let mut reader = reader(&link(&mut tab, &passage, None));
     reader.send(ToRecorder::Act(UserAction::Crash(NodeId(2))));
     assert_eq!(reader.cluster().moment.as_ref().unwrap().name, "Branch 1");
+}
+
+#[test]
+fn a_what_if_without_the_majority_rule_runs_until_the_confirmed_push_is_lost() {
+    let mut tab = live_tab(1, 1, &[]);
+    tab.send(ToRecorder::Do(Request::LookAt(Some(Instant(900_000)))));
+    let settings = netem::LinkSettings {
+        cut: true,
+        ..netem::LinkSettings::PERFECT
+    };
+    for (near, far) in [1, 2]
+        .into_iter()
+        .flat_map(|near| [3, 4, 5].map(|far| (NodeId(near), NodeId(far))))
+    {
+        for (from, to) in [(near, far), (far, near)] {
+            tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
+        }
+    }
+    for (id, line) in [(ONE, "push 1 7"), (NodeId(3), "push 1 19")] {
+        tab.send(ToRecorder::Act(UserAction::Simulate(SimulatedFault::Call(
+            id,
+            None,
+            line.parse().unwrap(),
+        ))));
+    }
+    let passage = passages(&story(&mut tab)).remove(2);
+    let pair: Pair = decode(&tab.ask(&Ask::Compare(passage, Change::Without(raft_core::Rule::FullMajority)))).unwrap();
+    assert_eq!(
+        pair.ending.differences()[0],
+        "The push of 7 was confirmed, but the leader’s queue lacks it."
+    );
+    assert!(pair.ending.common().is_none_or(|both| !both.contains("kept")));
+    assert_eq!(pair.ends.map(|end| end.viewpoint.tickets.len()), [1, 0]);
 }

@@ -6,6 +6,7 @@ mod diary;
 mod golden;
 mod monkey;
 mod network;
+mod one_story;
 mod oracle;
 mod reading;
 mod slow_motion;
@@ -15,15 +16,15 @@ mod together;
 use std::collections::BTreeSet;
 
 use ftqueue::{Label, Operation, QueueId, Read, Write};
-use node::protocol::AdminRequest;
-use raft_core::{Change, Duration, Feature, Features, NodeId, Rule, Standing};
+use node::protocol::{AdminRequest, MessageAction};
+use raft_core::{Change, Duration, Feature, Features, Instant, NodeId, Rule, Standing};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
 use story::cluster::{Cluster, Node};
 use story::members::longest_timeout;
 use story::recovery::reported_loss;
-use story::{Action, Claim, Episode, Headline, SENTENCES_MAX, Sentence, Suggestion, headline};
+use story::{Act, Claim, Episode, Headline, SENTENCES_MAX, Sentence, Suggestion, headline};
 use translation::{Catalogue, Translator};
 
 use golden::{calm, follow};
@@ -32,7 +33,7 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests here have them.
-const NOT_DRAWN: [&str; 6] = ["Set", "Redirects", "Retried", "Stretched", "Unseen", "Violated"];
+const NOT_DRAWN: [&str; 5] = ["Set", "AnsweredMany", "Stretched", "Unseen", "Violated"];
 /// No text may have one of these.
 const BANNED: [&str; 10] = [
     "trial",
@@ -69,31 +70,39 @@ impl Dice {
     }
 
     /// Returns the actions of a gesture that the page offers.
-    fn gesture(&mut self, cluster: &Cluster) -> Option<Vec<Action>> {
+    fn gesture(&mut self, cluster: &Cluster) -> Option<Vec<Act>> {
         let leader = cluster.leader().map(|leader| leader.id).filter(|_| self.below(2) == 0);
         let runs = leader.or(self.node(cluster, Node::is_up));
         let (qid, item) = (QueueId(1), self.below(1_000) as i64);
-        let change = |id, goal| Action::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
+        let change = |id, goal| Act::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
         let action = match self.below(32) {
-            0..=6 => Action::Call(Operation::Write(Write::Push { qid, item })),
-            7 => Action::Call(Operation::Write(Write::Pop { qid })),
-            8 => Action::Call(Operation::Write(Write::CreateQueue { label: Label(item) })),
-            9 | 10 => Action::Call(Operation::Read(self.pick(&[Read::Top { qid }, Read::Qsize { qid }])?)),
-            11..=13 => Action::Crash(runs?),
-            14..=16 => Action::Start(self.node(cluster, |node| !node.runs())?),
+            0..=6 => Act::Call(Operation::Write(Write::Push { qid, item })),
+            7 => Act::Call(Operation::Write(Write::Pop { qid })),
+            8 => Act::Call(Operation::Write(Write::CreateQueue { label: Label(item) })),
+            9 | 10 => Act::Call(Operation::Read(self.pick(&[Read::Top { qid }, Read::Qsize { qid }])?)),
+            11..=13 => Act::Crash(runs?),
+            14..=16 => Act::Start(self.node(cluster, |node| !node.runs())?),
             17..=19 => return Some(start_all(cluster)),
-            20 => Action::Wipe(runs?),
-            21 => Action::SetPaused(runs?, true),
-            22 | 23 => Action::SetPaused(self.node(cluster, |node| node.paused)?, false),
+            20 => Act::Wipe(runs?),
+            21 => Act::SetPaused(runs?, true),
+            22 | 23 => Act::SetPaused(self.node(cluster, |node| node.paused)?, false),
             24 => return Some(isolation(cluster, runs?)),
-            25 => Action::Link {
+            25 => Act::Link {
                 from: runs?,
                 to: self.node(cluster, |node| Some(node.id) != runs)?,
                 cut: true,
             },
             26 | 27 => return Some(repair(cluster)),
-            28 => Action::FireTimer(runs?),
-            29 => Action::Admin(AdminRequest::TransferLeadership(self.node(cluster, |_| true))),
+            28 if item % 2 == 0 => {
+                let flight = cluster.flights.between(Instant(0), Instant::NEVER).last()?;
+                Act::Message(
+                    flight.id,
+                    flight.to,
+                    self.pick(&[MessageAction::Drop, MessageAction::Hold, MessageAction::Duplicate])?,
+                )
+            }
+            28 => Act::FireTimer(runs?),
+            29 => Act::Admin(AdminRequest::TransferLeadership(self.node(cluster, |_| true))),
             30 => change(
                 runs?,
                 self.pick(&[Standing::Outside, Standing::Outside, Standing::Learner])?,
@@ -142,16 +151,16 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         },
     );
     stage.run(Duration::from_millis(dice.below(900)));
-    stage.act([Action::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
+    stage.act([Act::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
 
     let timeout = scenario.settings.timing.election_max;
     for _ in 0..200 {
         if dice.below(2) == 0 || stage.world.now().0 > u64::from(SECONDS) * 1_000_000 {
             await_ending(&mut stage, timeout);
             assert!(
-                !stage.story.is_open() || stage.is_wrecked(),
+                !stage.story().is_open() || stage.is_wrecked(),
                 "seed {seed}: {:?} stays open",
-                stage.story.episodes().last()
+                stage.story().episodes().last()
             );
         }
         if stage.world.now().0 > u64::from(SECONDS) * 1_000_000 || stage.is_wrecked() {
@@ -159,11 +168,11 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         }
         let pause_us = dice.pick(&[1, 20_000, 60_000, 400_000]).unwrap();
         stage.run(Duration(dice.below(pause_us)));
-        if let Some(suggestion) = stage.story.suggestion(&stage.cluster) {
+        if let Some(suggestion) = stage.story().suggestion(&stage.cluster) {
             stage.texts.extend([suggestion.label(), suggestion.question()]);
         }
         if awaits_recovery(&stage) && dice.below(2) == 0 {
-            stage.act([Action::Recover]);
+            stage.act([Act::Recover]);
             continue;
         }
         let actions = (0..8).find_map(|_| dice.gesture(&stage.cluster).filter(|actions| !actions.is_empty()));
@@ -176,7 +185,7 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         call_at_a_cut(&mut stage, &mut dice, timeout);
     }
     let mut errors = std::mem::take(&mut stage.errors);
-    errors.extend(faults_of_form(stage.story.episodes()));
+    errors.extend(faults_of_form(stage.story().episodes()));
     errors.truncate(3);
     let errors = errors
         .into_iter()
@@ -189,19 +198,19 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
 fn await_ending(stage: &mut Stage, configured: Duration) {
     for _ in 0..3 * (SENTENCES_MAX + 1) {
         let timeout = longest_timeout(&stage.cluster, configured);
-        stage.run_until(timeout, |stage| !stage.story.is_open());
+        stage.run_until(timeout, |stage| !stage.story().is_open());
     }
 }
 
 /// Reports whether the story has last said that the cluster waits for a recovery, and the page still offers it.
 fn awaits_recovery(stage: &Stage) -> bool {
-    let last = stage.story.episodes().last().and_then(|last| last.sentences.last());
+    let last = stage.story().episodes().last().and_then(|last| last.sentences.last());
     last.is_some_and(|told| matches!(told.claim, Claim::LacksData { .. })) && reported_loss(&stage.cluster).is_some()
 }
 
 /// Cuts a node off from a mended cluster, and brings it back. Random actions hardly ever do just that.
 fn bring_back_a_node(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
-    let settle = |stage: &mut Stage, actions: Vec<Action>| {
+    let settle = |stage: &mut Stage, actions: Vec<Act>| {
         stage.act(actions);
         await_ending(stage, timeout);
     };
@@ -232,7 +241,7 @@ fn call_at_a_cut(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
     for item in 1_000..1_003 {
         let leader = stage.cluster.leader().map(|leader| leader.id);
         stage.beside = leader.filter(|_| item == 1_000).or(dice.node(&stage.cluster, |_| true));
-        stage.act([Action::Call(Operation::Write(Write::Push { qid: QueueId(1), item }))]);
+        stage.act([Act::Call(Operation::Write(Write::Push { qid: QueueId(1), item }))]);
         if dice.below(3) > 0 {
             await_ending(stage, timeout);
         }
@@ -324,7 +333,7 @@ fn tour(nodes: u8, features: Features, sight: Sight) -> String {
     while accepted.last() != Some(&Suggestion::Learn) {
         assert!(accepted.len() < 40, "{accepted:?}");
         let suggestion = stage
-            .story
+            .story()
             .suggestion(&stage.cluster)
             .unwrap_or_else(|| panic!("{nodes}: {accepted:?}"));
         stage.texts.extend([suggestion.label(), suggestion.question()]);
@@ -332,7 +341,7 @@ fn tour(nodes: u8, features: Features, sight: Sight) -> String {
         accepted.push(suggestion);
     }
     assert_eq!(stage.errors, [""; 0]);
-    assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+    assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
     assert!(!stage.kinds.contains("Lost"), "{nodes}: {accepted:?}");
     check_texts(&stage.texts);
     accepted
@@ -392,22 +401,22 @@ fn a_rollback_drops_later_sentences() {
     stage.run(Duration::from_millis(1_000));
     let crash = Suggestion::CrashLeader(stage.cluster.leader().unwrap().id);
     follow(&mut stage, &crash);
-    let whole = stage.story.episodes().to_vec();
+    let whole = stage.story().episodes().to_vec();
 
-    stage.story.roll_back(whole[1].began);
-    let kept = stage.story.episodes();
+    stage.live.teller.roll_back(whole[1].began);
+    let kept = stage.story().episodes();
     assert_eq!((kept.len(), &kept[0]), (2, &whole[0]));
     assert_eq!(
         (&kept[1].sentences[..], kept[1].ended),
         (&whole[1].sentences[..1], Some(whole[1].began))
     );
 
-    stage.story.roll_back(whole[0].began);
-    assert_eq!(stage.story.episodes(), []);
+    stage.live.teller.roll_back(whole[0].began);
+    assert_eq!(stage.story().episodes(), []);
     let crash = Suggestion::CrashLeader(stage.cluster.leader().unwrap().id);
     follow(&mut stage, &crash);
-    assert_eq!(stage.story.episodes()[0].number, 3);
-    assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+    assert_eq!(stage.story().episodes()[0].number, 3);
+    assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
 }
 
 #[test]
@@ -417,6 +426,6 @@ fn only_the_last_episodes_are_kept() {
     for _ in 0..300 {
         stage.act(isolation(&stage.cluster, NodeId(1)));
     }
-    let numbers = stage.story.episodes().iter().map(|episode| episode.number);
+    let numbers = stage.story().episodes().iter().map(|episode| episode.number);
     assert!(numbers.eq(101..=300));
 }

@@ -3,10 +3,12 @@
 use node::clock::{Clock, ClockSetting};
 use page::state::panel::Panel;
 use page::state::rules::verdict::{VerdictBadge, pills};
-use page_protocol::{Answer, Cue, FromRecorder, LearnReport, LessonView, Question, ToRecorder};
+use page_protocol::{Answer, Cue, ExportKind, FromRecorder, LearnReport, LessonView, Question, Request, ToRecorder};
 use raft_core::{Instant, NodeId};
 use recorder::Recorder;
 use story::cluster::Cluster;
+use story::journal::{Act, Action, ActionId, Author, Record};
+use trace::ClientEvent;
 use trace::tape::NodeSegment;
 
 pub(crate) const LIVE_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -99,6 +101,46 @@ impl Tab {
     #[track_caller]
     pub(crate) fn cluster(&self) -> &Cluster {
         self.shown.as_ref().expect("the page shows a past instant")
+    }
+
+    /// Adds a record to the journal of the live run.
+    pub(crate) fn write(&mut self, at: Instant, record: Record) {
+        self.recorder
+            .receive(ToRecorder::Journal(node::codec::encode(&(at, record))));
+    }
+
+    /// Records a person's push beside a node in the live run. Without a client, it waits in line.
+    pub(crate) fn push(&mut self, at: Instant, item: u32, beside: NodeId, client: Option<u16>) {
+        let (id, push): (_, ftqueue::Operation) = (ActionId(100 + item), format!("push 1 {item}").parse().unwrap());
+        self.write(
+            at,
+            Record::Action(Action {
+                beside: Some(beside),
+                ..Action::new(id, Author::Person, Act::Call(push.clone()))
+            }),
+        );
+        if let Some(client) = client {
+            self.write(at, Record::Begun(id, client, push.clone()));
+            self.send(ToRecorder::ClientEvents(vec![(at, client, ClientEvent::Invoked(push))]));
+        }
+    }
+
+    /// Records a further event of such a client.
+    pub(crate) fn client_event(&mut self, at: Instant, client: u16, event: ClientEvent) {
+        self.write(at, Record::Client(client, event.clone()));
+        self.send(ToRecorder::ClientEvents(vec![(at, client, event)]));
+    }
+
+    /// Saves the shown run, and returns a tab that has opened the file.
+    pub(crate) fn reopened(&mut self) -> Tab {
+        self.send(ToRecorder::Do(Request::Export(ExportKind::File)));
+        let ((name, bytes), mut reader) = (
+            test_kit::page::files(&self.recorder.files.take_parts()).remove(0),
+            Tab::new(),
+        );
+        reader.send(ToRecorder::OpenFile { name, bytes });
+        assert_eq!(reader.notices, [""; 0]);
+        reader
     }
 
     /// Returns the recorder's answer to a question of *Why?*.

@@ -8,8 +8,9 @@ use page_protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToReco
 use raft_core::{Instant, NodeId, Payload, Role, Rule, Rules};
 use sim::{Scenario, ScenarioOptions};
 use story::cluster::Cluster;
+use story::journal::{Action, ActionId, Author, Record};
 use story::lanes::Lanes;
-use story::{Action, Claim, Episode, SENTENCES_MAX, Sentence, Story, ToldRun};
+use story::{Act, Claim, Episode, SENTENCES_MAX, Sentence, Teller, ToldRun};
 use test_kit::page::live_run;
 use trace::{ClientEvent, Guarantee, SimulatedFault, UserAction};
 use translation::{Catalogue, Translator};
@@ -49,7 +50,7 @@ pub(crate) fn checked_story(tab: &mut Tab) -> ToldRun {
 }
 
 /// Reports whether the nodes at the instant of a claim confirm what it says about their roles and logs.
-fn agrees(claim: &Claim, cluster: &Cluster) -> bool {
+pub(crate) fn agrees(claim: &Claim, cluster: &Cluster) -> bool {
     let node = |id: &NodeId| cluster.node(*id).unwrap();
     let leads = |id: &NodeId| node(id).role() == Some(Role::Leader);
     match claim {
@@ -99,10 +100,22 @@ fn a_branch_tells_each_action_after_the_past_of_the_live_run() {
     assert!(text(&told).contains("42 joins the queue on two nodes."));
     assert!(text(&told).contains("Node 1 is back."));
 
-    let (mut live, cluster) = (Story::default(), Cluster::new(LIVE_NODES));
-    live.begin(Instant(1), Action::Start(ONE), &cluster);
-    live.begin(Instant(FORK.0 + 1), Action::Crash(NodeId(2)), &cluster);
-    let whole = told.after(&live, &Lanes::default());
+    let mut live = Teller::new(Instant(0), 3);
+    for (at, act) in [(1, Act::Start(ONE)), (FORK.0 + 1, Act::Crash(NodeId(2)))] {
+        live.add(
+            Instant(at),
+            Record::Action(Action::new(ActionId(1), Author::Person, act)),
+        );
+    }
+    live.tell_before(told.until);
+    assert_eq!(
+        text(&crate::sharing::story(&mut tab.reopened()))
+            .matches("You ")
+            .count(),
+        3,
+        "a file keeps the authors"
+    );
+    let whole = told.after(&live.story, &Lanes::default());
     let expected = [
         "You started Node 1",
         "You crashed the leader",
@@ -170,7 +183,7 @@ fn a_call_in_a_branch_reaches_only_its_side_until_the_repair() {
         (2, 19, "19 joins the queue on two nodes."),
     ] {
         look_at(&mut tab, told.until);
-        let push = SimulatedFault::SubmitBeside(NodeId(id), format!("push 1 {item}").parse().unwrap());
+        let push = SimulatedFault::Call(NodeId(id), None, format!("push 1 {item}").parse().unwrap());
         tab.send(ToRecorder::Act(UserAction::Simulate(push)));
         told = checked_story(&mut tab);
         assert!(text(&told).trim_end().ends_with(ending));
@@ -195,7 +208,7 @@ fn calls_in_line_behind_a_cut_are_told_at_once_and_keep_their_side_in_further_br
     for (id, item, side) in [(1, 7, "small"), (1, 5, "small"), (1, 5, "small"), (2, 19, "large")] {
         // An action before the end begins another branch.
         look_at(&mut tab, Instant(told.until.0 - 1_000));
-        let push = SimulatedFault::SubmitBeside(NodeId(id), format!("push 1 {item}").parse().unwrap());
+        let push = SimulatedFault::Call(NodeId(id), None, format!("push 1 {item}").parse().unwrap());
         tab.send(ToRecorder::Act(UserAction::Simulate(push)));
         told = checked_story(&mut tab);
         expected.push(format!("You pushed {item} on the {side} side"));
@@ -211,97 +224,87 @@ fn calls_in_line_behind_a_cut_are_told_at_once_and_keep_their_side_in_further_br
     set_links(&mut tab, false);
     let told = checked_story(&mut tab);
     assert_eq!(items_at_end(&mut tab, &told), [19, 7, 5, 5]);
-    let story = text(&told);
-    let mut waited = story.lines().filter(|line| line.contains("on the small side"));
-    assert!(waited.all(|line| line.ends_with("is done.")));
+    assert_eq!(answers(&told), 3);
 }
 
-#[test]
-fn a_call_of_the_live_run_ends_under_its_own_heading_in_a_branch() {
-    let push: Operation = "push 1 7".parse().unwrap();
-    let mut tab = tab();
-    tab.send(ToRecorder::Confined(FORK, push.clone(), ONE));
-    tab.send(ToRecorder::ClientEvents(vec![(
-        FORK,
-        0,
-        ClientEvent::Invoked(push.clone()),
-    )]));
-    look_at(&mut tab, FORK);
-    tab.send(ToRecorder::Act(UserAction::Crash(NodeId(3))));
-    let mut live = Story::default();
-    live.begin(FORK, Action::Call(push), &Cluster::new(LIVE_NODES));
-    let whole = checked_story(&mut tab).after(&live, &Lanes::default());
-    let ending = whole.story.episodes()[0]
-        .sentences
-        .last()
-        .map(|it| it.claim.to_string());
-    assert_eq!(ending.as_deref(), Some("“push 7” is done."));
+fn answers(told: &ToldRun) -> usize {
+    let all = told.episodes.iter().flat_map(|it| &it.sentences);
+    all.filter(|it| matches!(it.claim, Claim::Answered { result: Ok(_), .. }))
+        .count()
 }
 
 #[test]
 fn a_branch_continues_the_clicks_that_wait_in_line_but_not_those_that_were_given_up() {
-    let push = |item: i64| format!("push 1 {item}").parse::<Operation>().unwrap();
-    let (mut tab, mut live, cluster) = (tab(), Story::default(), Cluster::new(LIVE_NODES));
-    let earlier = Instant(FORK.0 - 1_000);
-    for item in [3, 7] {
-        tab.send(ToRecorder::Confined(earlier, push(item), ONE));
+    let (mut tab, earlier) = (tab(), Instant(FORK.0 - 1_000));
+    tab.push(earlier, 3, ONE, Some(0));
+    tab.push(earlier, 4, ONE, None);
+    tab.write(
+        earlier,
+        Record::Action(Action::new(ActionId(1), Author::Person, Act::GiveUp)),
+    );
+    tab.client_event(earlier, 0, ClientEvent::Cancelled);
+    for (item, client) in [(7, Some(0)), (19, None), (5, None)] {
+        tab.push(FORK, item, ONE, client);
     }
-    let events = [ClientEvent::Invoked(push(3)), ClientEvent::Cancelled];
-    tab.send(ToRecorder::ClientEvents(
-        events.map(|event| (earlier, 0, event)).to_vec(),
-    ));
-    for item in [7, 19, 5] {
-        tab.send(ToRecorder::Confined(FORK, push(item), ONE));
-        let episode = live.begin(FORK, Action::Call(push(item)), &cluster);
-        live.confine_call(episode, ONE, &cluster);
-    }
-    tab.send(ToRecorder::ClientEvents(vec![(FORK, 0, ClientEvent::Invoked(push(7)))]));
     look_at(&mut tab, FORK);
     tab.send(ToRecorder::Act(UserAction::Crash(NodeId(3))));
-    let whole = checked_story(&mut tab).after(&live, &Lanes::default());
-    look_at(&mut tab, whole.until);
+    let told = checked_story(&mut tab);
+    look_at(&mut tab, told.until);
     assert_eq!(tab.cluster().node(ONE).unwrap().queues.queues[0].items, [7, 19, 5]);
-    let episodes = whole.story.episodes();
-    let expected = ["You pushed 7", "You pushed 19", "You pushed 5", "You crashed Node 3"];
-    assert_eq!(headings(episodes), expected);
-    assert!(
-        !episodes.iter().any(|it| it.has_open_call(whole.until)),
-        "{episodes:#?}"
+    assert_eq!(
+        (headings(&told.episodes), answers(&told)),
+        (vec!["You crashed Node 3"], 3)
+    );
+    assert_eq!(
+        [FORK, told.until].map(|at| told.journal.viewpoint(at).tickets.len()),
+        [3, 0]
     );
 }
 
 #[test]
-fn the_calls_of_both_sides_keep_their_order_in_a_branch_and_each_gets_its_ending() {
-    let push = |item: i64| format!("push 1 {item}").parse::<Operation>().unwrap();
-    let (mut tab, mut live, cluster) = (tab(), Story::default(), Cluster::new(LIVE_NODES));
-    for (item, beside) in [(42, ONE), (7, ONE), (19, NodeId(2))] {
-        tab.send(ToRecorder::Confined(FORK, push(item), beside));
-        let episode = live.begin(FORK, Action::Call(push(item)), &cluster);
-        live.confine_call(episode, beside, &cluster);
+fn the_calls_of_both_sides_each_get_their_ending_in_a_branch() {
+    let mut tab = tab();
+    for (item, beside, client) in [(42, ONE, Some(0)), (7, ONE, None), (19, NodeId(2), Some(1))] {
+        tab.push(FORK, item, beside, client);
     }
-    let begun = [(0, 42), (1, 19)].map(|(client, item)| (FORK, client, ClientEvent::Invoked(push(item))));
-    tab.send(ToRecorder::ClientEvents(begun.to_vec()));
     look_at(&mut tab, FORK);
     tab.send(ToRecorder::Act(UserAction::Crash(ONE)));
-    let whole = checked_story(&mut tab).after(&live, &Lanes::default());
-    let episodes = whole.story.episodes();
-    let expected = [
-        "You pushed 42",
-        "You pushed 7",
-        "You pushed 19",
-        "You crashed the leader",
-    ];
-    assert_eq!((headings(episodes), whole.first_own), (expected.to_vec(), 4));
-    assert!(
-        !episodes.iter().any(|it| it.has_open_call(whole.until)),
-        "{episodes:#?}"
+    let told = checked_story(&mut tab);
+    assert_eq!(
+        (headings(&told.episodes), answers(&told)),
+        (vec!["You crashed the leader"], 3)
+    );
+}
+
+#[test]
+fn two_new_queues_on_two_sides_of_a_branch_keep_their_pushes() {
+    let mut tab = tab();
+    look_at(&mut tab, FORK);
+    set_links(&mut tab, true);
+    for (id, number) in [(ONE, 8), (NodeId(2), 9)] {
+        let push = SimulatedFault::Call(
+            id,
+            Some(ftqueue::Label(number)),
+            format!("push 2 {number}").parse().unwrap(),
+        );
+        tab.send(ToRecorder::Act(UserAction::Simulate(push)));
+    }
+    let until = checked_story(&mut tab).until;
+    look_at(&mut tab, until);
+    set_links(&mut tab, false);
+    let until = checked_story(&mut tab).until;
+    look_at(&mut tab, until);
+    let queues = tab.cluster().node(ONE).unwrap().queues.queues[1..].iter();
+    assert_eq!(
+        Vec::from_iter(queues.map(|it| (it.label.0, it.items.clone()))),
+        [(9, vec![9]), (8, vec![8])]
     );
 }
 
 #[test]
 fn a_committed_push_whose_answer_a_branch_has_lost_is_not_called_overwritten() {
     let [create, push] = ["create_queue 7", "push 1 7"].map(|line| line.parse::<Operation>().unwrap());
-    let actions = [(2, UserAction::Submit(create)), (6, UserAction::Submit(push.clone()))];
+    let actions = [(2, UserAction::Submit(create)), (6, UserAction::Submit(push))];
     let mut tab = Tab::watching(&live_run(12, &actions), 0);
     tab.send(ToRecorder::Do(Request::SendStories(true)));
     look_at(&mut tab, FORK);
@@ -312,9 +315,8 @@ fn a_committed_push_whose_answer_a_branch_has_lost_is_not_called_overwritten() {
         panic!("the push is not committed")
     };
     let began = Instant(600_000);
-    tab.send(ToRecorder::Confined(began, push.clone(), ONE));
-    let events = [ClientEvent::Invoked(push), ClientEvent::Sent(session, sequence)];
-    tab.send(ToRecorder::ClientEvents(events.map(|event| (began, 0, event)).to_vec()));
+    tab.push(began, 7, ONE, Some(0));
+    tab.client_event(began, 0, ClientEvent::Sent(session, sequence));
     set_links(&mut tab, true);
     let until = checked_story(&mut tab).until;
     look_at(&mut tab, until);
@@ -345,7 +347,7 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
             .talk_at(told.until, &LIVE_NODES, told.until.since(FORK))
     };
     assert!(
-        talk(&told).tries > 2 && talk(&told).node == Some(ONE),
+        told.journal.viewpoint(told.until).tickets.len() == 1 && talk(&told).node == Some(ONE),
         "{:?}",
         talk(&told)
     );
@@ -354,7 +356,7 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
     set_links(&mut tab, false);
     let told = checked_story(&mut tab);
     assert_eq!(
-        (talk(&told).tries, talk(&told).message),
+        (told.journal.viewpoint(told.until).tickets.len(), talk(&told).message),
         (0, Some(("done".to_owned(), false)))
     );
     let mut sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
@@ -608,4 +610,29 @@ fn the_saved_run_of_real_nodes_is_told() {
     let mut tab = tab();
     open_released(&mut tab, "e68f273/log/run.ftq");
     assert_unattended(&checked_story(&mut tab));
+}
+
+#[test]
+fn each_of_several_equal_items_has_its_own_push_as_its_cause() {
+    use page::state::why::{occurrence, of_item};
+    let lines = [
+        "create_queue 7",
+        "push 1 42",
+        "push 1 42",
+        "pop 1",
+        "push 1 7",
+        "push 1 42",
+        "push 1 42",
+    ];
+    let mut tab = Tab::watching(
+        &live_run(12, &Vec::from_iter((2..).zip(lines.map(test_kit::runs::submit)))),
+        0,
+    );
+    look_at(&mut tab, Instant(1_100_000));
+    let queue = &tab.cluster().node(ONE).unwrap().queues.queues[0];
+    let tenth_of = |position: usize| {
+        let question = of_item(queue.items[position], queue.qid, Some(ONE)) + &occurrence(&queue.items, position);
+        tab.why(&question).unwrap().causes[0].at.0 / 100_000
+    };
+    assert_eq!([0, 1, 2, 3].map(tenth_of), [4, 6, 7, 8]);
 }

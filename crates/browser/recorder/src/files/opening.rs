@@ -227,14 +227,17 @@ pub(crate) async fn runs_of_link(base64: &str, room: usize, yielder: &Yielder) -
 async fn runs_of_episode(base64: &str, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
     /// How long a run can last after its last step.
     const SILENCE_MAX: raft_core::Duration = raft_core::Duration::from_millis(100_000);
-    let (saved, linked, build) = episode_link::read(base64)?;
+    let episode_link::EpisodeLink { saved, linked, build } = episode_link::read(base64)?;
     let file = task::run_to_completion(run_file::write_in_steps(saved, &Yielder::default(), 1.0))?;
     let mut opened = run_file::read(&file)?;
     opened.build = build;
     let mut opened = runs_of_file(&opened, None, room, yielder).await?;
-    for (run, mut linked) in opened.runs.iter_mut().zip(linked) {
+    for (run, (mut linked, first)) in opened.runs.iter_mut().zip(linked) {
         linked.until = linked.until.min(run.end().max(run.first_state()) + SILENCE_MAX);
-        (run.inherited_acts, run.linked) = (linked.inherited_acts, Some(linked));
+        run.linked = Some(linked);
+        if let Some(first) = first {
+            first.complete(run);
+        }
     }
     Ok(opened)
 }

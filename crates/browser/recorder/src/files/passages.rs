@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use story::Claim;
-use story::requests::{Link, Passage, just_before};
+use raft_core::Instant;
+use story::journal::just_before;
+use story::requests::{Link, Passage};
 use story::what_if::Change;
 use trace::ClientEvent;
 
 use super::exports::LOST_ITS_ROOT;
 use super::saved_runs::{saved_tree, with_ancestors};
 use crate::recording::Recording;
-use crate::run::{Backstory, Linked, Run};
+use crate::run::{Linked, Run};
 use crate::run_file::SavedRun;
 use crate::run_file::episode_link;
 
@@ -48,35 +49,26 @@ pub(crate) fn link_to_passage(
         branch.acts.retain(|(at, _)| at <= end);
         branch.notes.retain(|(at, _)| (from..=until).contains(at));
     }
-    let episodes = Vec::from_iter(passage.episodes.iter().filter(|it| it.began >= from));
-    let episodes = postcard::to_allocvec(&episodes).unwrap_or_default();
+    for (marks, branch) in saved.journals.marks.iter_mut().zip(&saved.head.branches) {
+        marks.truncate(branch.acts.len());
+    }
+    // A guess from the short part of a link could differ from the sender's.
+    saved.journals.first = (!saved.is_scenario()).then(|| {
+        recording
+            .journal(root, Some(root_from), root_until)
+            .between(root_from, root_until)
+    });
     let describe = |(run, until): (&&Run, _)| Linked {
         from,
         until,
-        inherited_acts: run.inherited_acts,
-        first_own_act: run
-            .branch
-            .as_ref()
-            .and_then(|branch| (0..branch.acts.len()).find(|it| run.is_by_person(*it) || run.is_by_sender(*it))),
-        is_scripted: recording.is_scripted(run),
         change: what_if
             .filter(|(_, branch)| branch.id == run.id)
             .map(|(change, _)| change),
-        backstory: Backstory::default(),
-        episodes: if run.id == shown.id {
-            episodes.clone()
-        } else {
-            Vec::new()
-        },
+        recall: passage.recall.clone(),
+        ..Linked::default()
     };
     let mut linked: Vec<Linked> = runs.iter().zip(ends).map(describe).collect();
-    linked[0].backstory = completed(
-        recording.backstory(root, root_from, root_until),
-        root,
-        passage,
-        &mut saved,
-    );
-
+    add_earlier_calls(&mut linked[0], root, root_from, &mut saved);
     let text = episode_link::write(saved, linked)
         .ok_or("This is too much for a link. Choose fewer episodes, or send the file of Share ▸ Save run.")?;
     let key = if what_if.is_some() { "what-if" } else { "episode" };
@@ -86,24 +78,22 @@ pub(crate) fn link_to_passage(
     })
 }
 
-/// Adds what the page has said of the live run, and takes over the results of the calls that began before the link.
-fn completed(mut backstory: Backstory, root: &Run, passage: &Passage, saved: &mut SavedRun) -> Backstory {
-    if root.is_own {
-        backstory.has_disks = passage.has_disks;
-        backstory
-            .settings
-            .extend(passage.sentences.iter().filter_map(|told| match told.claim {
-                Claim::Set(setting) => Some((told.at, setting)),
-                _ => None,
-            }));
+/// Adds the calls that are open at the first instant of a link, and takes over their results.
+fn add_earlier_calls(linked: &mut Linked, root: &Run, first: Instant, saved: &mut SavedRun) {
+    if !saved.is_scenario() {
+        linked.open_calls = root.in_progress(first).calls;
     }
+    let known = root.linked.iter().flat_map(|own| &own.results);
+    linked.results = known
+        .filter(|(at, ..)| first < *at && *at <= linked.until)
+        .cloned()
+        .collect();
     let mut begun = BTreeSet::new();
     let earlier = saved.client_events.extract_if(.., |(_, client, event)| {
         begun.extend(matches!(event, ClientEvent::Invoked(_)).then_some(*client));
         !begun.contains(client)
     });
-    backstory
+    linked
         .results
         .extend(earlier.filter(|(.., event)| !matches!(event, ClientEvent::Sent(..))));
-    backstory
 }

@@ -6,13 +6,14 @@ use std::collections::BTreeMap;
 
 use page_protocol::RunId;
 use raft_core::{Instant, NodeId};
+use story::journal::just_before;
 use trace::tape::TAPE_BYTES_MAX;
 
 use crate::UNKNOWN_BUILD;
 use crate::recording::{Recording, cut};
 use crate::run::{GAP, Run};
 use crate::run_file::{
-    BRANCHES_MAX, CHECKING, Head, Opened, Root, RunFileError, RunFilePart, SavedBranch, SavedRun, Unanswered,
+    BRANCHES_MAX, CHECKING, Head, Journals, Opened, Root, RunFileError, RunFilePart, SavedBranch, SavedRun, Unanswered,
 };
 use crate::task::Yielder;
 
@@ -133,6 +134,17 @@ pub(super) fn saved_tree(
         ablations: root.checked_run.tape.ablations.until(until),
         alterations: root.checked_run.tape.ablations.alterations_until(until).collect(),
         client_events: root.client_events().filter(|(at, ..)| within.contains(at)).collect(),
+        journals: Journals {
+            first: (root.journal.is_some() || root.branch.is_some()).then(|| {
+                recording
+                    .journal(root, None, until)
+                    .between(from.max(just_before(root.first())), until)
+            }),
+            marks: runs[1..]
+                .iter()
+                .filter_map(|run| Some(run.branch.as_ref()?.marks.clone()))
+                .collect(),
+        },
         unanswered: Unanswered {
             branches: in_progress.collect(),
             requests,
@@ -169,6 +181,7 @@ pub(super) async fn rebuild_first_run(
                 .replay_next(segment)
                 .map_err(|what| RunFileError::Wrong(what).in_file_of(&opened.build))?,
             RunFilePart::Unanswered(unanswered) => run.requests = unanswered.requests,
+            RunFilePart::Journals(journals) => run.journal = journals.first,
             RunFilePart::Ablations(rules) => run.checked_run.tape.ablations.add(rules),
             RunFilePart::Alterations(all) => run.checked_run.tape.ablations.alterations = all,
             RunFilePart::ClientEvents(some) => {
@@ -209,6 +222,7 @@ pub(super) async fn rebuild_branches(runs: &mut Vec<Run>, opened: &Opened<'_>, y
             run.let_nodes_guess();
         }
         run.limit(BRANCHES_BYTES_MAX / branches.len());
+        let mut marks = opened.journals.marks.get(position).into_iter().flatten();
         let acts = saved.acts.iter().map(|(at, act)| (*at, Some(act)));
         for (at, act) in acts.chain([(saved.end, None)]) {
             if run.events() >= events_left {
@@ -216,8 +230,10 @@ pub(super) async fn rebuild_branches(runs: &mut Vec<Run>, opened: &Opened<'_>, y
                 break;
             }
             run.extend(bounded(at, saved.at));
-            if let Some(act) = act {
-                run.act(act);
+            match (act, marks.next()) {
+                (Some(act), Some(mark)) => run.act_with(*mark, act),
+                (Some(act), None) => run.act(act),
+                (None, _) => {}
             }
             yielder.pause(yielder.done()).await;
         }

@@ -75,7 +75,7 @@ impl Learning {
                 run: open.run?,
                 told_until,
                 drawn_until,
-                is_scripted: open.recorded.is_empty(),
+
                 is_asked: open.open_question().is_some(),
             })
         });

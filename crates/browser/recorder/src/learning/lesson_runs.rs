@@ -6,6 +6,7 @@
 use lessons::Lesson;
 use page_protocol::{LIVE, RunId};
 use raft_core::Instant;
+use story::journal::Author;
 use trace::{InProgress, UserAction};
 
 use super::Learning;
@@ -101,7 +102,7 @@ fn scripted_run(start: &Run, id: RunId, lesson: &Lesson, actions: &[(Instant, Us
     run.name = cut(&lesson.about.title);
     for (at, action) in actions {
         run.extend(*at);
-        run.act(action);
+        run.act_as(Author::Lesson, action);
     }
     run.extend(end);
     run

@@ -6,10 +6,10 @@
 use node::protocol::{MessageAction, ToNode};
 use page_protocol::{FromRecorder, LIVE, RunId};
 use raft_core::{Instant, NodeId};
+use story::journal::Author;
 use timeline::{FlightEnd, Subject};
 use trace::UserAction;
 
-use super::sides::cuts_of_scenario;
 use super::{RUNS_MAX, Recording, cut};
 use crate::run::{GOES_ON, Run};
 
@@ -104,8 +104,8 @@ impl Recording {
             branch
         };
         let Some(run) = self.runs.get_mut(&id) else { return };
-        run.hand_to_person();
-        run.act(act);
+        run.is_acted_on = true;
+        run.act_as(Author::Person, act);
         run.extend(at + GOES_ON);
         (self.view.run, self.view.at) = (id, Some(at));
         self.keep_playing();
@@ -129,8 +129,7 @@ impl Recording {
         }
         let (frames, in_progress) = (branch.frames.clone(), branch.in_progress.clone());
         let (seed, end) = (branch.seed, run.end());
-        let mut acts = branch.acts.clone();
-        acts.push((at, act.clone()));
+
         let Some(parent) = self.runs.get(&parent).filter(|parent| parent.first() <= left) else {
             return false;
         };
@@ -138,18 +137,18 @@ impl Recording {
         if branch.world.settings().lets_nodes_guess() {
             rebuilt.let_nodes_guess();
         }
-        for (at, act) in &acts {
+        for ((at, act), mark) in branch.acts.iter().zip(&branch.marks) {
             rebuilt.extend(*at);
-            rebuilt.act(act);
+            rebuilt.act_with(*mark, act);
         }
+        rebuilt.extend(at);
+        rebuilt.act_as(Author::Person, act);
         rebuilt.extend(end);
         if let Some(run) = self.runs.get_mut(&id) {
             rebuilt.name = std::mem::take(&mut run.name);
             rebuilt.notes = std::mem::take(&mut run.notes);
             rebuilt.branched_from = run.branched_from;
-            run.hand_to_person();
-            (rebuilt.is_acted_on, rebuilt.prepared_acts) = (true, run.prepared_acts);
-            rebuilt.inherited_acts = run.inherited_acts;
+            rebuilt.is_acted_on = true;
             *run = rebuilt;
         }
         self.view.is_stale = true;
@@ -184,13 +183,11 @@ impl Recording {
     pub(crate) fn new_branch(&self, run: &Run, at: Instant, seed: u64) -> Run {
         let parent = self.run_at(run, at);
         let start = parent.continuation(at);
-        let calls = start.in_progress.as_ref().map_or(&[][..], |work| &work.calls);
-        let confinements = self.confinements(parent, at, calls);
         let mut run = Run::branch(parent, RunId(self.next_run), at, start.frames, start.in_progress, seed);
         run.extend(at);
-        let cuts = cuts_of_scenario(parent, at);
-        cuts.iter().chain(&confinements).for_each(|act| run.act(act));
-        run.inherited_acts = cuts.len() + confinements.len();
+        self.inherited_acts(parent, at)
+            .iter()
+            .for_each(|(mark, act)| run.act_with(*mark, act));
         run
     }
 

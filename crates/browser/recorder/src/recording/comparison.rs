@@ -50,7 +50,7 @@ impl Recording {
         // A dropped instant cannot be compared.
         let knows = Some(self.run_at(other, at)).filter(|run| run.first() <= at)?;
         let moment = knows.checked_run.tape.cluster_at(at.min(knows.end()));
-        let others = shown_nodes::nodes(&moment, |node| self.disk_at(other, node, moment.at), None);
+        let others = shown_nodes::nodes(&moment, &[], |node| self.disk_at(other, node, moment.at), None);
         let members: BTreeSet<NodeId> = nodes.iter().chain(&others).map(|node| node.id).collect();
         let rows = members.into_iter().flat_map(|id| {
             let [here, there] = [nodes, &others].map(|nodes| nodes.iter().find(|node| node.id == id));

@@ -4,6 +4,7 @@ use std::iter;
 
 use page_protocol::LIVE;
 use raft_core::{Instant, NodeId};
+use story::journal::Journal;
 use trace::tape::DiskState;
 
 use super::Recording;
@@ -51,6 +52,15 @@ impl Recording {
             let (parent, left) = self.before(run)?;
             Some((self.run_at(parent, left), left))
         })
+    }
+
+    /// Returns the journal of the runs that lead to an instant of `run`. For those that have none, it is guessed from `guessed_from` on.
+    pub(crate) fn journal(&self, run: &Run, guessed_from: Option<Instant>, until: Instant) -> Journal {
+        let mut journal = Journal::default();
+        for (part, until) in Vec::from_iter(self.lineage(run, until)).into_iter().rev() {
+            part.continue_journal(&mut journal, guessed_from.map(|from| from.min(until)), until);
+        }
+        journal
     }
 
     /// Returns the events of the shown history between two instants. The nodes that run already appear as started just before `from`.

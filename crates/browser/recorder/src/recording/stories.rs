@@ -3,27 +3,30 @@
 mod limit;
 mod replay;
 
-use std::collections::VecDeque;
+use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
 use node::codec;
 use page_protocol::{FromRecorder, LIVE, RunId};
 use raft_core::{Duration, Instant};
-use story::{Claim, Narrator, ToldRun};
+use story::journal::{Act, Author, just_before};
+use story::{Claim, Recall, Teller, ToldRun};
 use trace::Guarantee;
 
 pub(crate) use self::limit::StoryLimit;
 use self::replay::Replay;
 use super::Recording;
-use crate::run::{GOES_ON, Linked, Run};
+use crate::run::{GOES_ON, Run};
 
 /// The most bytes of recorded inputs that the recorder replays for a story. The story of a longer run begins later.
 const TOLD_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// The same for the file of a visit. Unlike a branch, it is told only once.
+const VISIT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The most episodes that are sent: the last ones.
 const EPISODES_MAX: usize = 60;
-/// The recorder replays so many instants at once, enough for a new branch. It replays the rest in small steps.
-const FIRST_INSTANTS: usize = 4_000;
-const INSTANTS_A_STEP: usize = 100;
+/// The recorder replays so many steps at once, enough for a new branch. It replays the rest in small steps.
+const FIRST_STEPS: usize = 16_000;
+const LATER_STEPS: usize = 400;
 /// A branch runs for at most this long after an action, so that the consequence has an end.
 const CONSEQUENCE_MAX: Duration = Duration::from_millis(20_000);
 
@@ -33,7 +36,7 @@ pub(super) struct Stories {
     pub(super) are_wanted: bool,
     /// What was told last, or is being told, with the identity of its run.
     subject: Option<(Subject, Weak<()>)>,
-    telling: Option<Telling>,
+    telling: Option<Replay>,
     limit: Option<StoryLimit>,
 }
 
@@ -46,13 +49,6 @@ struct Subject {
     until: Instant,
     is_violated: bool,
     limit: Option<StoryLimit>,
-}
-
-/// A story that is not finished.
-struct Telling {
-    narrator: Narrator,
-    /// The parts that are left, one for each run that leads to the shown one.
-    replays: VecDeque<Replay>,
 }
 
 impl Recording {
@@ -89,10 +85,9 @@ impl Recording {
         let (subject, identity) = (self.subject(run), Rc::downgrade(&run.identity));
         let is_told = |(told, of): &(Subject, Weak<()>)| *told == subject && of.ptr_eq(&identity);
         if !self.stories.subject.as_ref().is_some_and(is_told) {
-            self.stories.telling =
-                Some(self.begin_telling(run, subject.shared_until.unwrap_or_default(), subject.until, false));
+            self.stories.telling = Some(self.replay_of(run, subject));
             self.stories.subject = Some((subject, identity));
-            self.tell(FIRST_INSTANTS);
+            self.tell(FIRST_STEPS);
         }
     }
 
@@ -100,7 +95,7 @@ impl Recording {
     pub(crate) fn continue_story(&mut self) -> bool {
         if self.is_telling() {
             self.follow_shown_run();
-            self.tell(INSTANTS_A_STEP);
+            self.tell(LATER_STEPS);
         }
         self.is_telling()
     }
@@ -123,147 +118,182 @@ impl Recording {
         }
     }
 
-    /// Reports whether a run is the script of a lesson.
-    pub(crate) fn is_scripted(&self, run: &Run) -> bool {
-        let is_lesson = self
-            .stories
-            .limit
-            .is_some_and(|limit| limit.run == run.id && limit.is_scripted);
-        is_lesson || run.linked.as_ref().is_some_and(|linked| linked.is_scripted)
-    }
-
-    /// Tells a run between two instants at once. It need not be one of the stored runs.
-    pub(crate) fn narrate(&self, run: &Run, from: Instant, until: Instant, has_disks: bool) -> Narrator {
-        let Telling { mut narrator, replays } = self.begin_telling(run, from, until, has_disks);
-        for mut replay in replays {
-            let part = self.runs.get(&replay.run).unwrap_or(run);
-            while replay.tell_next(part, &mut narrator) {}
-        }
-        narrator.wait_until(until);
-        narrator
+    /// Tells a run after one instant and up to another, at once. It need not be one of the stored runs.
+    pub(crate) fn narrate(&self, run: &Run, after: Instant, until: Instant, recall: &Recall) -> Teller {
+        self.completed(run, self.replay(run, after, until, recall)).teller
     }
 
     /// Returns the story of the shown run at once.
     pub(crate) fn shown_story(&self) -> ToldRun {
         let run = self.run_shown();
         let subject = self.subject(run);
-        self.told(
+        self.told(run, self.completed(run, self.replay_of(run, subject)), subject)
+    }
+
+    fn completed(&self, run: &Run, mut replay: Replay) -> Replay {
+        while let Some(part) = replay.next_run() {
+            replay.advance(self.runs.get(&part).unwrap_or(run));
+        }
+        replay
+    }
+
+    /// Prepares a story. That of a link begins with its first episode, or where a branch leaves it.
+    fn replay_of(&self, run: &Run, subject: Subject) -> Replay {
+        let mut fork = Instant::NEVER;
+        for (part, _) in self
+            .lineage(run, subject.until)
+            .filter(|_| subject.shared_until.is_none())
+        {
+            match part.linked.as_ref().filter(|linked| linked.change.is_none()) {
+                Some(linked) => {
+                    return self.replay(run, just_before(linked.from).min(fork), subject.until, &linked.recall);
+                }
+                None => fork = part.left(),
+            }
+        }
+        self.replay(
             run,
-            self.narrate(run, subject.shared_until.unwrap_or_default(), subject.until, false),
-            subject,
+            subject.shared_until.unwrap_or_default(),
+            subject.until,
+            &Recall::default(),
         )
     }
 
-    /// Prepares the story after `from`. With `has_disks`, the live nodes keep their logs in files.
-    fn begin_telling(&self, run: &Run, from: Instant, until: Instant, has_disks: bool) -> Telling {
+    /// Returns the instant after which a story can begin, at the earliest `after`.
+    fn beginning(&self, run: &Run, after: Instant, until: Instant) -> Instant {
         let parts = |from: Instant| (self.lineage(run, until)).filter(move |(_, until)| *until >= from);
         let bytes = |from| -> usize {
             let readers = parts(from).map(|(run, until)| run.checked_run.tape.reader(from.max(run.left()), until));
             readers.map(|reader| reader.bytes()).sum()
         };
-        let mut from = from.max(self.first_known(run));
-        while until.since(from) > GOES_ON && bytes(from) > TOLD_BYTES_MAX {
+        let bytes_max = if run.journal.is_some() {
+            VISIT_BYTES_MAX
+        } else {
+            TOLD_BYTES_MAX
+        };
+        let mut from = after.max(self.first_known(run));
+        while until.since(from) > GOES_ON && bytes(from) > bytes_max {
             from = from + Duration(until.since(from).0 / 2);
         }
-        let mut parts: Vec<(&Run, Instant)> = parts(from).collect();
-        parts.reverse();
-        let first = parts.first().map_or(run, |(first, _)| first);
-        let from = from.max(first.first_state()).min(until);
-        // Such a part only gives the first state.
-        if parts.len() > 1 && parts[0].1 <= from {
-            parts.remove(0);
+        let first = parts(from).last().map_or(run, |(first, _)| first);
+        // The click that starts the first node comes before its first state.
+        let mut clicks = first
+            .journal
+            .iter()
+            .flat_map(|journal| journal.actions(first.first_state()));
+        let click =
+            clicks.find(|(_, action)| action.author == Author::Person && matches!(action.acts[0], Act::Start(_)));
+        from.max(click.map_or(first.first_state(), |(at, _)| just_before(at)))
+            .min(until)
+    }
+
+    fn replay(&self, run: &Run, after: Instant, until: Instant, recall: &Recall) -> Replay {
+        let after = self.beginning(run, after, until);
+        let parts = Vec::from_iter(self.lineage(run, until).filter(|(_, until)| *until >= after));
+        let first = parts.last().map_or(run, |(first, _)| first);
+        let (mut teller, nodes) = self.teller_at(first, after);
+        let (earlier, journal) = (
+            self.journal(first, Some(after), after),
+            self.journal(run, Some(after), until),
+        );
+        teller.continue_after(&earlier, recall);
+        // A branch can begin with actions at this very instant.
+        let known = earlier
+            .entries()
+            .iter()
+            .rev()
+            .take_while(|(at, _)| *at == after)
+            .count();
+        for (at, record) in journal.entries().iter().skip_while(|(at, _)| *at < after).skip(known) {
+            teller.add(*at, record.clone());
         }
-        let replays = parts.into_iter().map(|(part, until)| {
-            let continues = part.id != first.id;
-            let mut backstory = self.backstory(part, from.max(part.left()), until);
-            backstory.has_disks |= has_disks && part.is_own;
-            Replay::new(part, backstory, from.max(part.left()), until, continues)
+        let inputs = parts.iter().rev().map(|&(part, until)| {
+            // A reader begins with the states after an instant.
+            let from = if part.id == first.id {
+                after
+            } else {
+                just_before(part.left())
+            };
+            (part.id, part.checked_run.tape.reader(from, until), until)
         });
-        let mut narrator = self.narrator_at(first, from);
-        if self.is_scripted(run) {
-            narrator.expect_script();
-        }
-        Telling {
-            narrator,
-            replays: replays.collect(),
+        Replay {
+            teller,
+            lacks_setup: journal.setup_at(until).is_none(),
+            journal,
+            parts: inputs.collect(),
+            nodes,
         }
     }
 
-    /// Returns a narrator that knows the nodes at an instant of a run's own tape.
-    fn narrator_at(&self, run: &Run, at: Instant) -> Narrator {
+    /// Returns a teller that knows the nodes at an instant of a run's own tape, and those that run.
+    fn teller_at(&self, run: &Run, at: Instant) -> (Teller, BTreeMap<raft_core::NodeId, node::Node>) {
         let moment = run.checked_run.tape.cluster_at(at);
         let count = moment.nodes.iter().map(|(id, _)| id.0).max();
-        let mut narrator = Narrator::new(at, count.unwrap_or_default());
+        let mut teller = Teller::new(at, count.unwrap_or_default());
         for (id, running) in &moment.nodes {
-            let disk = running.is_none().then(|| self.disk_at(run, *id, at)).flatten();
-            if let Some(node) = running.as_ref().or(disk.as_ref().map(|disk| &disk.starts_as)) {
+            if let Some(mut node) = running
+                .as_ref()
+                .and_then(|node| node::Node::load(&node.save()).ok())
+                .or_else(|| Some(self.disk_at(run, *id, at)?.starts_as))
+            {
                 let by_scenario = run.scenario_cuts.as_ref().map(|cuts| cuts.cut_from(*id, at));
-                let cut = by_scenario.unwrap_or_else(|| moment.cut_from(*id, Some(node)));
-                narrator.introduce(node, running.is_some(), cut);
+                let cut = by_scenario.unwrap_or_else(|| moment.cut_from(*id, Some(&node)));
+                teller.introduce(&mut node, running.is_some(), cut);
             }
         }
-        narrator
+        (
+            teller,
+            moment
+                .nodes
+                .into_iter()
+                .filter_map(|(id, node)| Some((id, node?)))
+                .collect(),
+        )
     }
 
-    /// Tells up to so many instants, and sends the story if it is finished.
-    fn tell(&mut self, instants_max: usize) {
-        let (Some(mut telling), Some((subject, _))) = (self.stories.telling.take(), &self.stories.subject) else {
+    /// Replays about so many steps, and sends the story if it is finished.
+    fn tell(&mut self, steps_max: usize) {
+        let (Some(mut replay), &Some((subject, _))) = (self.stories.telling.take(), &self.stories.subject) else {
             return;
         };
-        let subject = *subject;
-        for _ in 0..instants_max {
-            let Some(replay) = telling.replays.front_mut() else {
-                return self.finish_story(telling.narrator, subject);
-            };
-            let run = self.runs.get(&replay.run);
-            if !run.is_some_and(|run| replay.tell_next(run, &mut telling.narrator)) {
-                telling.replays.pop_front();
+        let mut steps = 0;
+        while steps < steps_max {
+            match replay.next_run().map(|part| self.runs.get(&part)) {
+                Some(Some(run)) => steps += replay.advance(run),
+                Some(None) => drop(replay.parts.pop_front()),
+                None => return self.finish_story(replay, subject),
             }
         }
-        self.stories.telling = Some(telling);
+        self.stories.telling = Some(replay);
     }
 
-    fn finish_story(&mut self, mut narrator: Narrator, subject: Subject) {
-        narrator.wait_until(subject.until);
+    fn finish_story(&mut self, replay: Replay, subject: Subject) {
         let Some(run) = self.runs.get_mut(&subject.run) else {
             return;
         };
         let acted = run.branch.as_ref().and_then(|branch| Some(branch.acts.last()?.0));
         let is_recent = acted.is_some_and(|at| subject.until.since(at) < CONSEQUENCE_MAX);
-        if narrator.is_open() && (run.is_own || run.is_acted_on) && is_recent && !subject.is_violated {
+        if replay.teller.story.is_open() && (run.is_own || run.is_acted_on) && is_recent && !subject.is_violated {
             run.extend(subject.until + GOES_ON);
             if run.end() > subject.until {
                 self.view.is_stale = true;
                 return self.follow_shown_run();
             }
         }
-        let told = self.told(&self.runs[&subject.run], narrator, subject);
+        let told = self.told(&self.runs[&subject.run], replay, subject);
         self.out.push(FromRecorder::Story(codec::encode(&told)));
     }
 
-    fn told(&self, run: &Run, narrator: Narrator, subject: Subject) -> ToldRun {
-        let is_changed_by_person = subject.acts.checked_sub(1).is_some_and(|last| run.is_by_person(last));
+    fn told(&self, run: &Run, replay: Replay, subject: Subject) -> ToldRun {
         let node_count = run.checked_run.tape.members().map(|id| id.0).max();
         let until = (subject.limit).map_or(subject.until, |limit| limit.told_until.min(subject.until));
         let (mut episodes, lanes) = match subject.limit {
-            Some(limit) => limit.finish(narrator, until),
-            None => narrator.finish(violation_of(run).filter(|_| subject.is_violated)),
+            Some(limit) => limit.finish(replay.teller, until),
+            None => replay
+                .teller
+                .finish(until, violation_of(run).filter(|_| subject.is_violated)),
         };
-        if let Some(linked) = self.lineage(run, until).find_map(|(part, _)| part.linked.as_ref()) {
-            let from = if run.linked.is_some() {
-                linked.from
-            } else {
-                linked.from.min(run.left())
-            };
-            episodes.retain(|it| it.began >= from || it.ended.is_none_or(|ended| ended > from));
-        }
         episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
-        // The live story follows the order of the nodes' reports, which a replay cannot know.
-        let of_sender = run
-            .linked
-            .as_ref()
-            .filter(|linked| linked.until == until && !run.is_acted_on)
-            .and_then(Linked::episodes);
         let leaves_link = run.linked.as_ref().map_or_else(
             || self.lineage(run, until).any(|(part, _)| part.linked.is_some()),
             |linked| linked.change.is_some(),
@@ -271,10 +301,11 @@ impl Recording {
         ToldRun {
             run: subject.run,
             shared_until: subject.shared_until,
-            is_what_if: subject.shared_until.is_some() || is_changed_by_person || leaves_link,
+            is_what_if: subject.shared_until.is_some() || run.is_acted_on || leaves_link,
             until,
             node_count: node_count.unwrap_or_default(),
-            episodes: of_sender.unwrap_or(episodes),
+            episodes,
+            journal: replay.journal,
             lanes,
         }
     }

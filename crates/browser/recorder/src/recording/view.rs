@@ -250,6 +250,7 @@ impl Recording {
         }
         Still {
             shown,
+            viewpoint: self.journal(run, None, at).viewpoint(at),
             rules: self.rules_at(run, &moment),
             timeout_max: timing_of(&moment).election_max,
             label: run.label(),
@@ -279,7 +280,8 @@ impl Recording {
         at: Instant,
         before: Option<&[ShownNode]>,
     ) -> Vec<ShownNode> {
-        let mut nodes = shown_nodes::nodes(moment, |node| self.disk_at(run, node, moment.at), before);
+        let under_way = self.run_at(run, at).acts_under_way(at);
+        let mut nodes = shown_nodes::nodes(moment, &under_way, |node| self.disk_at(run, node, moment.at), before);
         // The timeline of a scenario also has the commits that its rollbacks have undone.
         let mut running = moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
         if run.scenario.is_none() || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {

@@ -6,7 +6,7 @@ use ftqueue::Operation;
 use node::admin::ADMIN_NUMBER;
 use node::client::number_of;
 use node::protocol::{AdminRequest, Request};
-use raft_core::{Instant, NodeId, Role};
+use raft_core::{Instant, Role};
 use serde::{Deserialize, Serialize};
 use trace::{CallNumber, ClientEvent, InProgress, OpenCall, SimulatedFault, UserAction};
 
@@ -25,20 +25,13 @@ impl Run {
     /// Returns everything that was unanswered at an instant of this run's own tape, except what waits in line on one
     /// side of a cut. That would reach all nodes.
     pub(crate) fn in_progress(&self, at: Instant) -> InProgress {
-        let queued = self.queued_operations(at).into_iter();
-        let earlier = self
-            .linked
-            .iter()
-            .flat_map(|linked| linked.backstory.calls_open_at(at))
-            .cloned();
+        let earlier = self.linked.iter().flat_map(|linked| linked.calls_open_at(at)).cloned();
         let all = earlier.chain(self.open_calls(at).into_values().map(|(_, call)| call));
         let mut calls = BTreeMap::new();
         calls.extend(all.map(|call| (call.client, call)));
         InProgress {
             calls: calls.into_values().collect(),
-            queued: queued
-                .filter_map(|(operation, beside)| beside.is_none().then_some(operation))
-                .collect(),
+            queued: self.queued_operations(at),
             requests: self.open_requests(at),
         }
     }
@@ -81,9 +74,9 @@ impl Run {
         open
     }
 
-    /// Returns the operations that were submitted in a branch, and that no client has begun by an instant. One that
-    /// reaches only the side of a node comes with this node.
-    pub(crate) fn queued_operations(&self, at: Instant) -> Vec<(Operation, Option<NodeId>)> {
+    /// Returns the operations that were submitted in a branch, and that no client has begun by an instant. Leaves out
+    /// those on one side of a cut.
+    fn queued_operations(&self, at: Instant) -> Vec<Operation> {
         let Some(branch) = &self.branch else { return Vec::new() };
         let (mut submitted, mut since) = (Vec::new(), self.left());
         if let Some(work) = &branch.in_progress {
@@ -98,26 +91,25 @@ impl Run {
                     .map(|operation| (operation.clone(), None)),
             );
         }
-        for (when, act) in branch.acts.iter().filter(|(when, _)| *when <= at) {
+        for (ticket, (when, act)) in branch.acts.iter().enumerate().filter(|(_, (when, _))| *when <= at) {
             match act {
                 UserAction::Submit(operation) | UserAction::Simulate(SimulatedFault::SubmitTo(_, operation)) => {
-                    submitted.push((operation.clone(), None))
-                }
-                UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
-                    submitted.push((operation.clone(), Some(*id)))
+                    submitted.push((operation.clone(), Some(ticket)))
                 }
                 UserAction::Simulate(SimulatedFault::GiveUp) => (submitted, since) = (Vec::new(), *when),
                 _ => {}
             }
         }
-        for (_, _, event) in self.client_events().filter(|(when, ..)| (since..=at).contains(when)) {
+        for (when, client, event) in self.client_events().filter(|(when, ..)| (since..=at).contains(when)) {
             if let ClientEvent::Invoked(begun) = event
-                && let Some(position) = submitted.iter().position(|(operation, _)| *operation == begun)
+                && let Some(position) = submitted.iter().position(|(operation, ticket)| {
+                    *operation == begun && *ticket == branch.world.ticket_of(client, when)
+                })
             {
                 submitted.remove(position);
             }
         }
-        submitted
+        submitted.into_iter().map(|(operation, _)| operation).collect()
     }
 
     /// Notes that the live cluster has so many unanswered requests, with a new one if a person has made it.

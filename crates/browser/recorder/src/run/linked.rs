@@ -1,11 +1,14 @@
-//! What the story of a run needs beside the inputs of its nodes. Links to episodes store these types.
+//! What the link to an episode says of a run, beside its inputs and its journal.
 
 use ftqueue::Operation;
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
+use story::journal::{Act, Action, ActionId, Author, Journal, Record, Setup};
 use story::what_if::Change;
-use story::{Episode, Setting};
-use trace::{ClientEvent, OpenCall, UserAction};
+use story::{Recall, Setting};
+use trace::{ClientEvent, OpenCall, SimulatedFault, UserAction};
+
+use super::Run;
 
 /// What a link says of one of its runs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -14,51 +17,40 @@ pub(crate) struct Linked {
     pub(crate) from: Instant,
     /// The last instant of the run, unless it is a branch.
     pub(crate) until: Instant,
-    /// See [`Run::inherited_acts`](super::Run::inherited_acts).
-    pub(crate) inherited_acts: usize,
-    /// The position of the first action of the sender, if there is one. The reader sees their calls as those of *You*.
-    pub(crate) first_own_act: Option<usize>,
-    /// Whether it is the script of a lesson, whose calls are never summed up.
-    pub(crate) is_scripted: bool,
     /// The change, if it is a what-if.
     pub(crate) change: Option<Change>,
-    pub(crate) backstory: Backstory,
-    /// The episodes as the sender has read them, encoded. They are no stored format: any other build tells the run anew.
-    pub(crate) episodes: Vec<u8>,
-}
-
-/// What only the page has known of a part of a run.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Backstory {
-    /// The person's calls that wait at its beginning, as the actions with which a branch would continue them.
-    pub(crate) waiting: Vec<UserAction>,
-    /// All calls that are open then. A branch continues them.
+    /// What the sender's story knew at that beginning.
+    pub(crate) recall: Recall,
+    /// All calls that are open at its first state. A branch continues them.
     pub(crate) open_calls: Vec<OpenCall>,
     /// The results of these calls. The checkers do not get them, because they lack the beginnings.
     pub(crate) results: Vec<(Instant, u16, ClientEvent)>,
-    /// The person's further calls, each with a node of its side.
+}
+
+/// The same in version 1 of the link, which has no journal.
+#[derive(Debug, Deserialize)]
+pub(crate) struct FirstLinked {
+    from: Instant,
+    until: Instant,
+    /// How many of the first acts of a branch only continue what the earlier run had begun.
+    inherited_acts: usize,
+    /// The position of the first act of the sender.
+    first_own_act: Option<usize>,
+    is_lesson: bool,
+    change: Option<Change>,
+    /// The sender's calls that wait at its beginning, as the acts with which a branch would continue them.
+    pub(crate) waiting: Vec<UserAction>,
+    open_calls: Vec<OpenCall>,
+    results: Vec<(Instant, u16, ClientEvent)>,
+    /// The sender's further calls, each with a node of its side.
     pub(crate) calls: Vec<(Instant, Operation, NodeId)>,
-    /// The changes of the network and the timers.
     pub(crate) settings: Vec<(Instant, Setting)>,
-    /// Whether the nodes are known to keep their logs in files.
-    pub(crate) has_disks: bool,
+    has_disks: bool,
+    /// Only the build of the sender could read these.
+    _sentences: Vec<u8>,
 }
 
 impl Linked {
-    /// Returns the sender's episodes, if it has any and they lie in order within the link.
-    pub(crate) fn episodes(&self) -> Option<Vec<Episode>> {
-        const BYTES_MAX: usize = 1 << 20;
-        let (all, _) = node::bounded_decode::take_within::<Vec<Episode>>(&self.episodes, BYTES_MAX).ok()?;
-        let fits = |it: &Episode| {
-            it.began >= self.from
-                && it.ended.is_some_and(|ended| (it.began..=self.until).contains(&ended))
-                && it.sentences.iter().all(|told| told.at <= self.until)
-        };
-        (!all.is_empty() && all.iter().all(fits) && all.is_sorted_by_key(|it| it.began)).then_some(all)
-    }
-}
-
-impl Backstory {
     /// Returns the calls from before its beginning that are still open at an instant.
     pub(crate) fn calls_open_at(&self, at: Instant) -> impl Iterator<Item = &OpenCall> {
         self.open_calls.iter().filter(move |call| {
@@ -67,5 +59,89 @@ impl Backstory {
                 .iter()
                 .any(|(ended, client, _)| *ended <= at && *client == call.client)
         })
+    }
+}
+
+impl FirstLinked {
+    /// Returns what later versions say, too.
+    pub(crate) fn linked(&self) -> Linked {
+        Linked {
+            from: self.from,
+            until: self.until,
+            change: self.change,
+            recall: Recall::default(),
+            open_calls: self.open_calls.clone(),
+            results: self.results.clone(),
+        }
+    }
+
+    /// Gives its run the authors or the journal that follow from the rest.
+    pub(crate) fn complete(&self, run: &mut Run) {
+        if let Some(branch) = &mut run.branch {
+            for (position, mark) in branch.marks.iter_mut().enumerate() {
+                mark.is_inherited = position < self.inherited_acts;
+                if self.first_own_act.is_some_and(|first| position >= first) {
+                    mark.author = Author::Person;
+                } else if self.is_lesson {
+                    mark.author = Author::Lesson;
+                }
+            }
+        } else if run.scenario.is_none() {
+            let (first, mut journal) = (run.first_state(), self.known_entries(run.first_state()));
+            run.guess_entries(&journal, first, Instant::NEVER)
+                .into_iter()
+                .for_each(|(at, record)| journal.add(at, record));
+            if self.has_disks
+                && let Some(node) = run
+                    .checked_run
+                    .tape
+                    .cluster_at(self.until)
+                    .nodes
+                    .into_iter()
+                    .find_map(|(_, node)| node)
+            {
+                journal.add(first, Record::Setup(Setup::of(&node, true)));
+            }
+            run.journal = Some(journal);
+        }
+    }
+
+    fn known_entries(&self, first: Instant) -> Journal {
+        /// Its branches have their numbers already, and these are lower.
+        const FIRST_ID: u32 = 1 << 20;
+        let waiting = self.waiting.iter().filter_map(|act| match act {
+            UserAction::Simulate(SimulatedFault::Confine(client, operation, id)) => {
+                Some((first, Act::Call(operation.clone()), Some(*id), Some(*client)))
+            }
+            UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
+                Some((first, Act::Call(operation.clone()), Some(*id), None))
+            }
+            _ => None,
+        });
+        let calls = self
+            .calls
+            .iter()
+            .map(|(at, operation, id)| (*at, Act::Call(operation.clone()), Some(*id), None));
+        let settings = self
+            .settings
+            .iter()
+            .map(|(at, setting)| (*at, Act::Set(*setting), None, None));
+        let mut journal = Journal::default();
+        for ((at, act, beside, client), id) in waiting.chain(calls).chain(settings).zip((FIRST_ID..).map(ActionId)) {
+            journal.add(
+                at,
+                Record::Action(Action {
+                    beside,
+                    ..Action::new(id, Author::Person, act)
+                }),
+            );
+            if let Some(call) = self.open_calls.iter().find(|call| Some(call.client) == client) {
+                journal.add(at, Record::Begun(id, call.client, call.operation.clone()));
+                if let Some((session, sequence)) = call.key {
+                    journal.add(at, Record::Client(call.client, ClientEvent::Sent(session, sequence)));
+                }
+            }
+        }
+        journal
     }
 }

@@ -1,10 +1,10 @@
 //! The bytes of the link to an episode: the content of a run file, without what a replay can derive.
 //!
 //! ```text
-//! "FTQE", version (1 byte), length of the rest (4 bytes), its checksum (4 bytes), the rest: `Content` in postcard, deflated
+//! "FTQE", version (1 byte), length of the rest (4 bytes), its checksum (4 bytes), the rest: `Content` and `Journals` in postcard, deflated
 //! ```
 //!
-//! A reader turns it into a run file again, so it passes all checks of such a file.
+//! A reader turns it into a run file again, so it passes all checks of such a file. Version 1 has no `Journals`.
 
 mod inputs;
 mod states;
@@ -18,11 +18,11 @@ use trace::{Alteration, ClientEvent};
 
 use self::inputs::Inputs;
 use crate::BUILD;
-use crate::run::Linked;
-use crate::run_file::{Head, Root, RunFileError, SavedRun, Unanswered, from_base64, to_base64};
+use crate::run::{FirstLinked, Linked};
+use crate::run_file::{Head, Journals, Root, RunFileError, SavedRun, Unanswered, from_base64, to_base64};
 
 const MAGIC: &[u8; 4] = b"FTQE";
-const VERSION: u8 = 1;
+const VERSION: u8 = 2;
 const START_BYTES: usize = 13;
 /// The most characters of a new link. Firefox opens addresses of up to 1 MiB.
 pub(crate) const LETTERS_MAX: usize = 250_000;
@@ -30,16 +30,16 @@ pub(crate) const LETTERS_MAX: usize = 250_000;
 const BODY_BYTES_MAX: usize = 4 << 20;
 const MEMORY_BYTES_MAX: usize = 48 << 20;
 const INPUT_BYTES_MAX: usize = 16 << 20;
-/// The most calls in each list of a run's backstory.
+/// The most calls in each list about a run.
 const CALLS_MAX: usize = 1_024;
 const BEST_COMPRESSION: u8 = 10;
 
 #[derive(Serialize, Deserialize)]
-struct Content {
+struct Content<L> {
     build: String,
     head: Head,
     /// For the first run, and then for each branch.
-    linked: Vec<Linked>,
+    linked: Vec<L>,
     client_events: Vec<(Instant, u16, ClientEvent)>,
     ablations: Vec<(Rule, Instant)>,
     alterations: Vec<(Instant, Alteration)>,
@@ -65,6 +65,7 @@ pub(crate) fn write(saved: SavedRun, linked: Vec<Linked>) -> Option<String> {
         ablations,
         alterations,
         unanswered,
+        journals,
     } = saved;
     let root = match root {
         Root::Segments(reader) => ShortRoot::Inputs(Inputs::of(reader)?),
@@ -80,18 +81,18 @@ pub(crate) fn write(saved: SavedRun, linked: Vec<Linked>) -> Option<String> {
         unanswered,
         root,
     };
-    let body = postcard::to_allocvec(&content)
+    let body = postcard::to_allocvec(&(content, journals))
         .ok()
         .filter(|body| body.len() <= BODY_BYTES_MAX)?;
-    take_within::<Content>(&body, MEMORY_BYTES_MAX).ok()?;
-    Some(episode_link_with(&body)).filter(|text| text.len() <= LETTERS_MAX)
+    take_within::<(Content<Linked>, Journals)>(&body, MEMORY_BYTES_MAX).ok()?;
+    Some(episode_link_with(VERSION, &body)).filter(|text| text.len() <= LETTERS_MAX)
 }
 
-/// Returns the link with this inflated content. The fuzzer needs it, because it cannot guess checksums.
-pub fn episode_link_with(body: &[u8]) -> String {
+/// Returns the link with this version and inflated content. The fuzzer needs it, because it cannot guess checksums.
+pub fn episode_link_with(version: u8, body: &[u8]) -> String {
     let packed = compress_to_vec(body, BEST_COMPRESSION);
     let [length, checksum] = [packed.len() as u32, crc32fast::hash(&packed)].map(u32::to_le_bytes);
-    to_base64(&[&MAGIC[..], &[VERSION], &length, &checksum, &packed].concat())
+    to_base64(&[&MAGIC[..], &[version], &length, &checksum, &packed].concat())
 }
 
 /// Reports whether these characters begin like such a link.
@@ -100,11 +101,11 @@ pub(crate) fn is_one(text: &str) -> bool {
     from_base64(&start).iter().any(|bytes| bytes.starts_with(MAGIC))
 }
 
-/// Returns the inflated content of a link, the reverse of [`episode_link_with`].
+/// Returns the version and the inflated content of a link, the reverse of [`episode_link_with`].
 ///
 /// # Errors
 /// The link is cut, damaged, or of a later version.
-pub fn episode_body_of(text: &str) -> Result<Vec<u8>, RunFileError> {
+pub fn episode_body_of(text: &str) -> Result<(u8, Vec<u8>), RunFileError> {
     // The length says where the link ends, so the reading with all characters will do.
     let bytes = from_base64(text).into_iter().max_by_key(Vec::len).unwrap_or_default();
     let (start, rest) = bytes.split_first_chunk::<START_BYTES>().ok_or(RunFileError::Damaged)?;
@@ -119,37 +120,61 @@ pub fn episode_body_of(text: &str) -> Result<Vec<u8>, RunFileError> {
     if crc32fast::hash(packed) != checksum {
         return Err(RunFileError::Damaged);
     }
-    decompress_to_vec_with_limit(packed, BODY_BYTES_MAX).map_err(|_| RunFileError::Damaged)
+    decompress_to_vec_with_limit(packed, BODY_BYTES_MAX)
+        .map(|body| (version, body))
+        .map_err(|_| RunFileError::Damaged)
 }
 
-/// Returns the runs of a link, what it says of each, and the build that has written it.
-pub(crate) fn read(text: &str) -> Result<(SavedRun, Vec<Linked>, String), RunFileError> {
-    const UNREADABLE: RunFileError = RunFileError::Wrong("a part of it cannot be read");
-    let body = episode_body_of(text)?;
-    let (content, _) = take_within::<Content>(&body, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
+/// What a link has.
+pub(crate) struct EpisodeLink {
+    pub(crate) saved: SavedRun,
+    /// What it says of each run, also in the form of version 1 if it has that.
+    pub(crate) linked: Vec<(Linked, Option<FirstLinked>)>,
+    /// The build that has written it.
+    pub(crate) build: String,
+}
+
+const UNREADABLE: RunFileError = RunFileError::Wrong("a part of it cannot be read");
+
+/// Reads a link of any version.
+pub(crate) fn read(text: &str) -> Result<EpisodeLink, RunFileError> {
+    let (version, body) = episode_body_of(text)?;
+    if version < VERSION {
+        let (content, _) = take_within(&body, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
+        return unpack(content, Journals::default(), |first: FirstLinked| {
+            (first.linked(), Some(first))
+        });
+    }
+    let ((content, journals), _) = take_within(&body, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
+    unpack(content, journals, |linked| (linked, None))
+}
+
+fn unpack<L>(
+    content: Content<L>,
+    journals: Journals,
+    convert: fn(L) -> (Linked, Option<FirstLinked>),
+) -> Result<EpisodeLink, RunFileError> {
     let Content {
         build,
         head,
-        mut linked,
+        linked,
         client_events,
         ablations,
         alterations,
         unanswered,
         root,
     } = content;
-    if build != BUILD {
-        linked.iter_mut().for_each(|it| it.episodes.clear());
-    }
-    let lengths = |it: &Linked| {
-        [
-            it.backstory.open_calls.len(),
-            it.backstory.waiting.len(),
-            it.backstory.results.len(),
-            it.backstory.calls.len(),
-        ]
-    };
-    if linked.iter().flat_map(lengths).any(|length| length > CALLS_MAX) {
-        return Err(RunFileError::TooLarge);
+    let linked = Vec::from_iter(linked.into_iter().map(convert));
+    for (linked, first) in &linked {
+        let of_first = first
+            .iter()
+            .flat_map(|first| [first.waiting.len(), first.calls.len(), first.settings.len()]);
+        if of_first
+            .chain([linked.open_calls.len(), linked.results.len()])
+            .any(|length| length > CALLS_MAX)
+        {
+            return Err(RunFileError::TooLarge);
+        }
     }
     if linked.len() != head.branches.len() + 1
         || build.len() > 64
@@ -166,16 +191,14 @@ pub(crate) fn read(text: &str) -> Result<(SavedRun, Vec<Linked>, String), RunFil
         }
         ShortRoot::Scenario(bytes) => Root::Scenario(bytes),
     };
-    Ok((
-        SavedRun {
-            head,
-            root,
-            client_events,
-            ablations,
-            alterations,
-            unanswered,
-        },
-        linked,
-        build,
-    ))
+    let saved = SavedRun {
+        head,
+        root,
+        client_events,
+        ablations,
+        alterations,
+        unanswered,
+        journals,
+    };
+    Ok(EpisodeLink { saved, linked, build })
 }

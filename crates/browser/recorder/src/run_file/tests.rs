@@ -43,6 +43,7 @@ fn file_of(segments: Vec<NodeSegment>) -> Vec<u8> {
         ablations: Vec::new(),
         alterations: Vec::new(),
         unanswered: Unanswered::default(),
+        journals: Journals::default(),
     };
     task::run_to_completion(write_in_steps(saved, &Yielder::default(), 1.0)).unwrap()
 }

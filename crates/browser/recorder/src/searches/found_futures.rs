@@ -157,7 +157,6 @@ fn branch_of_future(recording: &mut Recording, recipe: &Recipe) -> Result<RunId,
         run.extend(*at);
         run.act(action);
     }
-    run.mark_acts_as_prepared();
     run.extend(*at);
     if run.checked_run.tape.cluster_at(*at).hash() != *hash {
         return Err(GONE.to_owned());

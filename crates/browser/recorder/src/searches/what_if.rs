@@ -7,7 +7,8 @@ mod changes;
 
 use node::protocol::MessageSummary;
 use raft_core::{Duration, Instant, NodeId};
-use story::requests::{Offer, Pair, Passage, just_before};
+use story::journal::just_before;
+use story::requests::{Offer, Pair, Passage};
 use story::what_if::{Change, Ending, Hindrance, Kind, Outcome};
 use story::{Claim, Sentence};
 
@@ -57,7 +58,7 @@ impl<'a> WhatIfs<'a> {
                         unchanged.take_if(|(at, _)| *at != branch.left());
                         let (_, control) = unchanged.get_or_insert_with(|| {
                             let control = self.finished(self.begin(branch.left()), None);
-                            (branch.left(), self.ending(&control).other)
+                            (branch.left(), self.outcome(&control, self.story(&control).1))
                         });
                         (control.leader, control.violation) != (ending.other.leader, ending.other.violation)
                             || (control.items() == ending.real.items() && control.items() != ending.other.items())
@@ -125,9 +126,16 @@ impl<'a> WhatIfs<'a> {
             }
             other.insert(earlier, (None, still(self.run, branch.left())));
         }
+        let (sequel, mut real) = (self.sequel(end), track(self.run, &self.passage.sentences));
+        let (mut later, mut real_end) = (self.story(&sequel).0, still(&sequel, end));
+        later.retain(|told| told.at > self.passage.until);
+        real.extend(track(&sequel, &later));
+        real_end.label = real_end
+            .label
+            .or((!later.is_empty()).then(|| "Its end is simulated, without any later action".to_owned()));
         Pair {
-            tracks: [track(self.run, &self.passage.sentences), other],
-            ends: [still(self.run, self.passage.until), still(branch, end)],
+            tracks: [real, other],
+            ends: [real_end, still(branch, end)],
             ending: self.ending(branch),
         }
     }
@@ -158,56 +166,73 @@ impl<'a> WhatIfs<'a> {
 
     /// Repeats the later actions of the passage in a branch, and runs it until its story has ended.
     fn finished(&self, mut branch: Run, change: Option<Change>) -> Run {
-        for (at, act) in self.actions_after(branch.left(), change) {
+        for (at, act, mark) in self.actions_after(branch.left(), change) {
             branch.extend(at);
-            branch.act(&act);
+            match mark {
+                Some(mark) => branch.act_with(mark, &act),
+                None => branch.act(&act),
+            }
         }
-        branch.mark_acts_as_prepared();
         let round = Duration(self.timing().election_max.0 * ROUND_TIMEOUTS);
         for _ in 0..ROUNDS_MAX {
             branch.extend(branch.end().max(self.passage.until) + round);
-            if !self.narrate(&branch, branch.end()).is_open() {
+            if !self.narrate(&branch, branch.end()).story.is_open() {
                 break;
             }
         }
         branch
     }
 
-    fn narrate(&self, branch: &Run, until: Instant) -> story::Narrator {
+    fn narrate(&self, branch: &Run, until: Instant) -> story::Teller {
         let from = just_before(self.passage.from).min(branch.left());
-        self.recording.narrate(branch, from, until, self.passage.has_disks)
+        self.recording.narrate(branch, from, until, &self.passage.recall)
     }
 
-    /// Returns the sentences of a what-if, and the instant at which they end.
+    /// Returns the sentences of a what-if, and the instant at which they end. They go on after a violation, because its harm comes later.
     fn story(&self, branch: &Run) -> (Vec<Sentence>, Instant) {
         let violated = branch
             .first_violation()
             .map(|it| it.at)
             .filter(|at| *at > branch.left());
-        let narrator = self.narrate(branch, violated.unwrap_or(branch.end()));
-        let (episodes, _) = narrator.finish(violated.and_then(|_| violation_of(branch)));
+        let (episodes, _) = self.narrate(branch, branch.end()).finish(branch.end(), None);
         let ended = episodes
             .iter()
             .filter_map(|episode| episode.ended)
             .max()
             .unwrap_or(self.passage.until);
         let settled = ended.max(self.passage.until) + Duration(self.timing().election_max.0 / SETTLING_PARTS);
-        let mut sentences: Vec<Sentence> = Vec::new();
-        for told in episodes.into_iter().flat_map(|episode| episode.sentences) {
-            // A call ends under its own heading, and again under a later one, which says more.
-            if let Claim::Answered { operation, .. } = &told.claim {
-                sentences.retain(|it| !matches!(&it.claim, Claim::Answered { operation: own, .. } if own == operation));
-            }
-            sentences.push(told);
-        }
+        let shared = self
+            .passage
+            .sentences
+            .iter()
+            .filter(|told| told.at < branch.left())
+            .cloned();
+        let own = episodes
+            .into_iter()
+            .flat_map(|episode| episode.sentences)
+            .filter(|told| told.at >= branch.left());
+        let violation = violated.zip(violation_of(branch)).map(|(at, claim)| Sentence {
+            at,
+            term: self.recording.still(branch, at).cluster().term(),
+            claim,
+        });
+        let mut sentences = Vec::from_iter(shared.chain(own).chain(violation));
         sentences.sort_by_key(|told| told.at);
-        (sentences, violated.unwrap_or(settled).min(branch.end()))
+        (sentences, settled.max(violated.unwrap_or_default()).min(branch.end()))
+    }
+
+    /// Returns the passage as it goes on without further actions. A what-if can take longer, and both sides get the same time.
+    fn sequel(&self, end: Instant) -> Run {
+        let mut sequel = self.begin(self.passage.until);
+        sequel.extend(end);
+        sequel
     }
 
     fn ending(&self, branch: &Run) -> Ending {
+        let end = self.story(branch).1;
         Ending {
-            real: self.outcome(self.run, self.passage.until),
-            other: self.outcome(branch, self.story(branch).1),
+            real: self.outcome(&self.sequel(end), end),
+            other: self.outcome(branch, end),
         }
     }
 
@@ -215,12 +240,16 @@ impl<'a> WhatIfs<'a> {
         let violation = run.first_violation().filter(|it| it.at <= at).map(|it| it.guarantee);
         let open = self.recording.run_at(run, at).in_progress(at).calls;
         let is_judged = run.unjudged_since().is_none_or(|since| since > at);
-        Outcome::of(
-            &self.recording.still(run, at).cluster(),
+        let cluster = self.recording.still(run, at).cluster();
+        let mut outcome = Outcome::of(
+            &cluster,
             violation,
             is_judged,
             open.into_iter().next().map(|call| call.operation),
-        )
+        );
+        let journal = self.recording.journal(run, None, at);
+        outcome.find_lost_item(&cluster, &journal.between(just_before(self.passage.from), at));
+        outcome
     }
 }
 

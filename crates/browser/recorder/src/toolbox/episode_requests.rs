@@ -66,8 +66,8 @@ fn linked(recording: &Recording) -> Option<(Passage, Change)> {
     let own = run.linked.as_ref()?;
     // The what-if of a link comes right after its shown run.
     let change = recording.runs.range(run.id..).nth(1)?.1.linked.as_ref()?.change?;
-    let mut episodes = recording.shown_story().episodes;
-    episodes.retain(|it| !it.is_stand_in());
+    let episodes = recording.shown_story().episodes;
+
     let sentences = episodes.iter().flat_map(|episode| episode.sentences.clone()).collect();
     Some((
         Passage {
@@ -75,8 +75,7 @@ fn linked(recording: &Recording) -> Option<(Passage, Change)> {
             from: own.from,
             until: own.until,
             sentences,
-            episodes,
-            has_disks: false,
+            recall: own.recall.clone(),
         },
         change,
     ))

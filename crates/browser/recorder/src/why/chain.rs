@@ -80,6 +80,7 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
         Topic::Committed(Some(node), index) => chain.filled_entry(node, index, at),
         Topic::Committed(None, index) => chain.commitment(None, index, at),
         Topic::NextIndex(leader, follower) => chain.next_index(leader, follower, at),
+        Topic::Occurrence(node, queue, item, number) => chain.occurrence(node, Wanted(Some(queue), item), number, at),
         Topic::Item(node, queue, item) => chain.item(node, queue, item, at),
         Topic::NothingLost(node) => chain.nothing_lost(node, at),
         Topic::Detour(ref operation) => chain.detour(operation, at)?,

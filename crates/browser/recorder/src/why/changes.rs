@@ -74,6 +74,7 @@ fn value(topic: &Topic, node: &Node) -> (u64, u64) {
             let progress = view.progress.iter().find(|progress| progress.id == follower);
             progress.map_or((0, 0), |progress| (view.term.0, progress.next_index.0))
         }
+        Topic::Occurrence(_, queue, item, _) => (Wanted(Some(queue), item).is_on(node).into(), 0),
         Topic::Item(_, queue, item) => (Wanted(queue, item).is_on(node).into(), 0),
         Topic::Cluster
         | Topic::State(_)

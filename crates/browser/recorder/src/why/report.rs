@@ -62,7 +62,7 @@ fn cause(recording: &Recording, link: &Link) -> Cause {
     Cause {
         at: link.at,
         text: match &link.claim {
-            Claim::Called(operation) if recording.is_called_by_person(operation, link.at) => {
+            Claim::Called(operation) if is_called_by_person(recording, operation, link.at) => {
                 format!("You sent “{}”.", name(operation))
             }
             _ => link.to_string(),
@@ -70,6 +70,15 @@ fn cause(recording: &Recording, link: &Link) -> Cause {
         term: link.term,
         message,
     }
+}
+
+/// Reports whether the call that a client has begun at an instant is that of a person.
+fn is_called_by_person(recording: &Recording, operation: &ftqueue::Operation, at: raft_core::Instant) -> bool {
+    let journal = recording.journal(recording.run_shown(), None, at);
+    journal
+        .open_calls(at)
+        .iter()
+        .any(|call| call.operation == operation && call.action.author == story::journal::Author::Person)
 }
 
 /// Returns the question with the value that the node has. `node` is `None` if it is down.
@@ -95,7 +104,7 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
     let Some(node) = node else {
         return match *topic {
             Topic::Leads(_) => format!("Why does {id} not lead?"),
-            Topic::Item(_, _, item) => format!("Why is item {item} not on {id}?"),
+            Topic::Item(_, _, item) | Topic::Occurrence(_, _, item, _) => format!("Why is item {item} not on {id}?"),
             _ => format!("Why does {id} not run?"),
         };
     };
@@ -128,8 +137,11 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
             Some(progress) => format!("Why is the nextIndex for {follower} at {}?", progress.next_index),
             None => format!("Why has {id} no nextIndex for {follower}?"),
         },
+        Topic::Occurrence(_, queue, item, _) if Wanted(Some(queue), item).is_on(node) => {
+            format!("Why is item {item} on {id}?")
+        }
         Topic::Item(_, queue, item) if Wanted(queue, item).is_on(node) => format!("Why is item {item} on {id}?"),
-        Topic::Item(_, _, item) => format!("Why is item {item} not on {id}?"),
+        Topic::Item(_, _, item) | Topic::Occurrence(_, _, item, _) => format!("Why is item {item} not on {id}?"),
         Topic::CaughtUp(_, index) if index <= view.last_index() => format!("How did {id} catch up?"),
         Topic::CaughtUp(_, index) => format!("Why does {id} lack entry {index}?"),
         Topic::NothingLost(_) => format!("Why does {id} lack a committed entry?"),

@@ -64,6 +64,8 @@ pub enum Topic {
     NextIndex(NodeId, NodeId),
     /// Whether a node has an item in a queue; without a queue, in any.
     Item(NodeId, Option<QueueId>, i64),
+    /// The same for one of several equal items, counted from 1 at the front of the queue.
+    Occurrence(NodeId, QueueId, i64, usize),
     /// How a node has got the entries from this one on, which it had missed.
     CaughtUp(NodeId, LogIndex),
     /// Whether a node has every committed entry.
@@ -105,7 +107,8 @@ impl Topic {
             | Topic::NothingLost(node)
             | Topic::CaughtUp(node, _)
             | Topic::NextIndex(node, _)
-            | Topic::Item(node, ..) => Some(node),
+            | Topic::Item(node, ..)
+            | Topic::Occurrence(node, ..) => Some(node),
             Topic::Committed(node, _) => node,
             Topic::Cluster | Topic::Verdict | Topic::Call(..) | Topic::Detour(_) => None,
         }
@@ -190,7 +193,10 @@ impl FromStr for Topic {
         let is_about_commit = words.has(&["commit", "committed", "commitindex"]);
         if let Some(item) = words.after("item")?.first() {
             let queue = words.after("queue")?.first().copied().map(QueueId);
-            return Ok(Topic::Item(node()?, queue, *item));
+            return Ok(match (queue, words.after("occurrence")?.first()) {
+                (Some(queue), Some(number)) => Topic::Occurrence(node()?, queue, *item, *number),
+                _ => Topic::Item(node()?, queue, *item),
+            });
         }
         Ok(match words.after("entry")?.first().copied().map(LogIndex) {
             Some(LogIndex::ZERO) => return Err("The first entry has the index 1.".to_owned()),
@@ -230,6 +236,9 @@ impl fmt::Display for Topic {
             Topic::Committed(None, index) => write!(f, "entry {index} is committed"),
             Topic::Committed(Some(NodeId(node)), index) => write!(f, "entry {index} is committed on node {node}"),
             Topic::NextIndex(NodeId(leader), NodeId(other)) => write!(f, "nextIndex of node {leader} for node {other}"),
+            Topic::Occurrence(NodeId(node), queue, item, number) => {
+                write!(f, "item {item} in queue {queue} on node {node}, occurrence {number}")
+            }
             Topic::Item(NodeId(node), None, item) => write!(f, "item {item} on node {node}"),
             Topic::Item(NodeId(node), Some(queue), item) => write!(f, "item {item} in queue {queue} on node {node}"),
             Topic::NothingLost(NodeId(node)) => write!(f, "nothing is lost on node {node}"),

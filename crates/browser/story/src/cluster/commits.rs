@@ -59,6 +59,14 @@ impl Node {
         known.unwrap_or_default().max(self.committed)
     }
 
+    /// Forgets which entries are committed, as its disk does not say that.
+    pub(crate) fn forget_commits(&mut self) {
+        self.committed = LogIndex::ZERO;
+        self.status
+            .iter_mut()
+            .for_each(|status| status.commit_index = status.snapshot_index);
+    }
+
     /// Notes the commits of the boot that has ended, as far as the entries were flushed and are still on the disk.
     pub(super) fn remember_commits(&mut self, on_disk: LogIndex) {
         let flushed = (self.status.as_ref()).map(|status| status.commit_index.min(status.durable_index));

@@ -13,20 +13,19 @@ impl Telling<'_> {
     /// Drafts the way of the episode's own write: into the leader's log, and to a majority.
     pub(super) fn draft_call(&mut self) {
         let cluster = self.cluster;
-        self.calls.find_entries(cluster);
         for (at, node, leader) in std::mem::take(&mut self.news.redirections) {
             if at >= self.scene.began {
                 self.draft(at, cluster.term(), Rank::Detail, 1, Claim::Redirects { node, leader });
             }
         }
-        let Some(call) = self.calls.of(self.episode.number) else {
+        let Some(call) = self.calls.of(self.scene.action) else {
             return;
         };
         let (Operation::Write(write), Some(leader)) = (call.operation.clone(), call.leader(cluster)) else {
             return;
         };
-        let found = call.find(leader).filter(|(_, entry)| entry.term == leader.term());
-        if let Some((index, _)) = found {
+        let found = call.entries(leader).next().filter(|(term, _)| *term == leader.term());
+        if let Some((_, index)) = found {
             self.draft_write(leader, write, index);
         }
     }
@@ -90,48 +89,31 @@ impl Telling<'_> {
 
     /// Returns when a leader first sent or committed one of its entries in this episode, and whether it sent it.
     fn first_step(&self, leader: &Node, index: LogIndex) -> Option<(Instant, bool)> {
-        // The clock of a node can be a little behind the page's.
-        let is_recent = |at: Instant| at + self.timing.heartbeat >= self.scene.began;
-        let mut steps = (self.news.steps.iter()).filter(|step| step.leader == leader.id && is_recent(step.at));
+        let mut steps = (self.news.steps.iter()).filter(|step| step.leader == leader.id);
         let step = steps.find(|step| (step.first..=step.last).contains(&index))?;
         Some((step.at, step.copies.is_empty()))
     }
 
     /// Reports whether the episode's own call waits on a side without a majority.
     pub(super) fn is_call_stranded(&self) -> bool {
-        self.calls.is_stranded(self.episode.number, self.cluster)
-    }
-
-    /// Tells how often the client has sent a call, once in an episode.
-    pub(super) fn tell_retries(&mut self) {
-        if let Some(claim) = self.calls.retries()
-            && self.told(&|told| matches!(told, Claim::Retried { .. })) == 0
-        {
-            self.tell(Rank::Detail, claim);
-        }
+        self.calls.is_stranded(self.scene.action, self.cluster)
     }
 
     /// Tells the result of the episode's own call, if it has one. Reports whether it did.
-    pub(super) fn tell_own_answer(&mut self, rank: Rank) -> bool {
-        let (number, cluster) = (self.episode.number, self.cluster);
-        let answer = self.calls.of(number).and_then(|call| call.answer(cluster));
-        let Some(answer) = answer.filter(|_| self.has_room(rank)) else {
+    pub(super) fn tell_own_answer(&mut self) -> bool {
+        let (id, cluster) = (self.scene.action, self.cluster);
+        let Some(answer) = self.calls.of(id).and_then(|call| call.answer(cluster)) else {
             return false;
         };
-        self.tell(rank, answer);
-        self.calls.forget(number);
+        self.tell(Rank::Answer, answer);
+        self.calls.forget(id);
         true
     }
 
-    /// Tells the results that calls of earlier episodes have got.
-    pub(super) fn tell_earlier_answers(&mut self) {
-        if self.calls.waiting().is_none() {
-            self.tell_retries();
-        }
-        if self.has_room(Rank::Answer)
-            && let Some(answers) = self.calls.take_answers(Some(self.episode.number), self.cluster)
-        {
-            self.tell(Rank::Answer, answers);
+    /// Tells the results that calls of earlier episodes have got. If the episode `is_ending`, none of them waits for anything.
+    pub(super) fn tell_earlier_answers(&mut self, is_ending: bool) {
+        while let Some(answer) = self.calls.take_answer(Some(self.scene.action), is_ending, self.cluster) {
+            self.tell(Rank::Answer, answer);
         }
     }
 }

@@ -1,81 +1,41 @@
-//! Follows the operations of clients through the logs, until the story tells their answers.
+//! Follows the calls of clients through the logs, until the story tells their results.
 
-use ftqueue::{Answer, Command, Operation, Write};
+use ftqueue::{Answer, Operation};
 use node::client::Failure;
-use raft_core::{Duration, Entry, Instant, LogIndex, NodeId, Payload, Rules, Term};
+use raft_core::{Instant, LogIndex, NodeId, Rules, Term};
 
 use super::claim::{Caller, Claim, Detour};
 use super::ledger::{WriteId, write_id};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{is_reached, shortage, strength};
+use crate::journal::{Action, ActionId, Author};
 use crate::quorum::Tally;
 
 /// Older calls than these go untold.
-const CALLS_MAX: usize = 64;
-/// How many entries before a repeat are searched for the first one.
-const REPEAT_DISTANCE_MAX: u64 = 1_000;
-/// From so many requests on, the story tells their number.
-const TRIES_TOLD_MIN: u32 = 3;
+const CALLS_MAX: usize = 256;
+/// How many entries at the end of a log are searched for a write.
+const SEARCHED_MAX: usize = 1_000;
 
-/// An operation whose result is not told yet.
+/// A call whose result is not told yet.
 #[derive(Clone, Debug)]
-pub(super) struct Call {
-    episode: u32,
+pub(crate) struct Call {
+    pub(super) id: ActionId,
     pub(super) caller: Caller,
-    pub(super) operation: Operation,
-    /// The node on whose side it began. Without one, it reaches all nodes.
-    pub(super) beside: Option<NodeId>,
-    /// Whether that side had no majority then.
-    pub(super) was_stranded: bool,
-    /// How many requests the client has sent for it, as far as the story knows.
-    pub(super) tries: u32,
-    /// Whether it began before the story.
-    is_resumed: bool,
-    /// Its entry comes after this index.
-    after: LogIndex,
-    /// Equal writes that were in a log before it.
-    others: Vec<WriteId>,
-    /// Its first entry in the log of a leader, with the term of this entry.
-    entry: Option<(WriteId, Term)>,
-    /// The index of that entry.
-    index: LogIndex,
-    /// An index at or after its entry, fixed once it has a result.
+    pub(crate) operation: Operation,
+    /// The node on whose side it is. Without one, it reaches all nodes.
+    pub(crate) beside: Option<NodeId>,
+    /// Its client and the instant at which that took it, unless it waits in line.
+    pub(super) client: Option<(u16, Instant)>,
+    /// The session and the number of its write, once that was sent.
+    pub(crate) key: Option<WriteId>,
+    /// The first entry that any log has had of it.
+    pub(super) entry: Option<(Term, LogIndex)>,
+    /// Its last entry in the leader's log, fixed once it has a result.
     pub(super) applied_by: Option<LogIndex>,
-    pub(super) result: Option<(Instant, Result<Answer, Failure>)>,
-    /// Whether its own episode has told its result.
-    pub(super) has_ending: bool,
+    pub(crate) result: Option<(Instant, Result<Answer, Failure>)>,
 }
 
 impl Call {
-    /// Lets it reach only the side of a node.
-    pub(super) fn confine(&mut self, beside: NodeId, cluster: &Cluster) {
-        self.beside = Some(beside);
-        self.was_stranded = self.stranded_with(cluster).is_some();
-    }
-
-    /// Makes it a call that was sent earlier. An equal write that this node has not committed is its own.
-    pub(super) fn resume(&mut self, beside: NodeId, cluster: &Cluster) {
-        let Some(node) = cluster.node(beside) else { return };
-        self.after = node.last_committed();
-        self.others.clear();
-        self.is_resumed = true;
-        let found = self.equal(node).last();
-        if let Some((index, id)) = found {
-            self.take_entry(node, index, id);
-        }
-    }
-
-    /// Notes that a node has its write at this index. A resumed call may only repeat it there.
-    fn take_entry(&mut self, node: &Node, found: LogIndex, id: WriteId) {
-        let back = if self.is_resumed { REPEAT_DISTANCE_MAX } else { 0 };
-        let mut earlier = (found.0.saturating_sub(back).max(1)..found.0).map(LogIndex);
-        self.index = earlier
-            .find(|index| node.entry(*index).and_then(write_id) == Some(id))
-            .unwrap_or(found);
-        self.entry = node.entry(self.index).map(|entry| (id, entry.term));
-        self.after = self.after.min(LogIndex(self.index.0 - 1));
-    }
-
     /// Returns the node that takes it.
     pub(super) fn leader<'a>(&self, cluster: &'a Cluster) -> Option<&'a Node> {
         self.beside
@@ -110,68 +70,6 @@ impl Call {
         }
     }
 
-    /// Returns the statement about its retries, if there were several.
-    fn retries(&self) -> Option<Claim> {
-        (self.tries >= TRIES_TOLD_MIN).then(|| Claim::Retried {
-            operation: self.operation.clone(),
-            tries: self.tries,
-        })
-    }
-
-    /// Reports whether its first entry is from a term before the present one.
-    pub(super) fn has_older_entry(&self, cluster: &Cluster) -> bool {
-        self.entry.is_some_and(|(_, term)| term < cluster.term())
-    }
-
-    /// Reports whether a node has its first entry, although the leader has another one there.
-    fn is_stale_on(&self, node: &Node, leader: &Node) -> bool {
-        let term_on = |node: &Node| node.entry(self.index).map(|entry| entry.term);
-        let first = self.entry.map(|(_, term)| term);
-        first.is_some() && term_on(node) == first && term_on(leader).is_some_and(|term| Some(term) != first)
-    }
-
-    /// Returns the entries of a node that are later than the call.
-    fn later<'a>(&self, node: &'a Node) -> impl Iterator<Item = (LogIndex, &'a Entry<Command>)> + use<'a> {
-        let indexes = (self.after.max(node.snapshot_index).0 + 1..=node.last_index().0).map(LogIndex);
-        indexes.filter_map(|index| Some((index, node.entry(index)?)))
-    }
-
-    /// Returns the later entries of a node that have an equal write. Another client may have sent them.
-    pub(super) fn equal<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = (LogIndex, WriteId)> {
-        let is_equal = |entry: &Entry<Command>| match (&entry.payload, &self.operation) {
-            (Payload::Command(Command::Write { write, .. }), Operation::Write(own)) => write == own,
-            _ => false,
-        };
-        let equal = self.later(node).filter(move |(_, entry)| is_equal(entry));
-        let ids = equal.filter_map(|(index, entry)| Some((index, write_id(entry)?)));
-        ids.filter(|(_, id)| !self.others.contains(id))
-    }
-
-    /// Returns its first entry in the log of a node.
-    pub(super) fn find<'a>(&self, node: &'a Node) -> Option<(LogIndex, &'a Entry<Command>)> {
-        let (id, _) = self.entry?;
-        self.later(node).find(|(_, entry)| write_id(entry) == Some(id))
-    }
-
-    /// Returns what happened to a successful write, unless it took the usual way.
-    fn detour(&self, cluster: &Cluster) -> Option<Detour> {
-        if let Some(shortage) = shortage(cluster).filter(|_| matches!(self.operation, Operation::Write(_))) {
-            return Some(Detour::InTime(shortage));
-        }
-        let leader = cluster.leader().filter(|leader| leader.snapshot_index <= self.after)?;
-        let ((_, first_term), (index, entry)) = (self.entry?, self.find(leader)?);
-        let is_committed = index <= leader.status.as_ref()?.commit_index;
-        let is_sole = self.equal(leader).all(|(_, id)| Some(id) == write_id(entry));
-        let was_replaced = is_committed && is_sole && leader.term() > first_term;
-        let is_repeated = is_committed && is_sole && self.equal(leader).count() > 1;
-        match entry.term {
-            _ if is_repeated && cluster.rules == Rules::default() => Some(Detour::Repeated),
-            term if was_replaced && term == first_term => Some(Detour::Survived),
-            term if was_replaced && term > first_term => Some(Detour::SentAgain),
-            _ => None,
-        }
-    }
-
     /// Returns the statement about its result, if it has one.
     pub(super) fn answer(&self, cluster: &Cluster) -> Option<Claim> {
         let (_, result) = self.result?;
@@ -182,120 +80,158 @@ impl Call {
             detour: self.detour(cluster).filter(|_| result.is_ok()),
         })
     }
+
+    /// Returns its entries in the log of a node. A write that was sent again can have several.
+    pub(super) fn entries<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = (Term, LogIndex)> {
+        let skipped = node
+            .log
+            .len()
+            .saturating_sub(if self.key.is_some() { SEARCHED_MAX } else { 0 });
+        let recent = node.log[skipped..]
+            .iter()
+            .zip(node.snapshot_index.0 + 1 + skipped as u64..);
+        recent
+            .filter(|(entry, _)| write_id(entry) == self.key)
+            .map(|(entry, index)| (entry.term, LogIndex(index)))
+    }
+
+    /// Reports whether a node that the leader reaches is about to overwrite its first entry. The story tells that before the answer.
+    fn awaits_overwrite(&self, cluster: &Cluster) -> bool {
+        let Some(((term, index), leader)) = self.entry.zip(cluster.leader()) else {
+            return false;
+        };
+        let is_stale = |node: &Node| {
+            is_reached(cluster, leader, node) && node.entry(index).is_some_and(|entry| entry.term == term)
+        };
+        leader.entry(index).is_some_and(|entry| entry.term != term) && cluster.nodes().any(is_stale)
+    }
+
+    /// Returns what happened to a successful write, unless it took the usual way.
+    fn detour(&self, cluster: &Cluster) -> Option<Detour> {
+        if let (Operation::Write(_), Some(shortage)) = (&self.operation, shortage(cluster)) {
+            return Some(Detour::InTime(shortage));
+        }
+        let (first_term, first_index) = self.entry?;
+        let leader = cluster.leader().filter(|leader| leader.snapshot_index < first_index)?;
+        let mut entries = self.entries(leader);
+        let (term, _) = entries.next().filter(|(_, index)| *index <= leader.last_committed())?;
+        if entries.next().is_some() && cluster.rules == Rules::default() {
+            Some(Detour::Repeated)
+        } else if term > first_term {
+            Some(Detour::SentAgain)
+        } else {
+            (term == first_term && leader.term() > term).then_some(Detour::Survived)
+        }
+    }
 }
 
 /// The calls whose results are not told yet, the oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Calls {
-    open: Vec<Call>,
-    /// The last write that has succeeded, also after the story has told its result.
-    last_write: Option<Call>,
-    /// When a call last got its result.
-    pub(super) last_answered: Instant,
+pub(crate) struct Calls {
+    pub(super) open: Vec<Call>,
 }
 
 impl Calls {
-    /// Adds the call that begins an episode.
-    pub(super) fn add(&mut self, episode: u32, operation: Operation, cluster: &Cluster) {
-        let mut call = Call {
-            episode,
-            caller: Caller::Reader,
-            operation,
-            beside: None,
-            was_stranded: false,
-            tries: 0,
-            is_resumed: false,
-            index: LogIndex::ZERO,
-            after: cluster.commit_index(),
-            others: Vec::new(),
+    /// Adds an action, if it is a call.
+    pub(crate) fn add(&mut self, action: &Action) {
+        let Some(operation) = action.call() else { return };
+        self.open.drain(..self.open.len().saturating_sub(CALLS_MAX));
+        self.open.push(Call {
+            id: action.id,
+            caller: if action.author == Author::Person {
+                Caller::Reader
+            } else {
+                Caller::Client
+            },
+            operation: operation.clone(),
+            beside: action.beside,
+            client: None,
+            key: None,
             entry: None,
             applied_by: None,
             result: None,
-            has_ending: false,
-        };
-        call.others = cluster
-            .nodes()
-            .flat_map(|node| call.equal(node))
-            .map(|(_, id)| id)
-            .collect();
-        if self.open.len() >= CALLS_MAX {
-            self.open.remove(0);
-        }
-        self.open.push(call);
+        });
     }
 
-    pub(super) fn answer(&mut self, episode: u32, at: Instant, result: Result<Answer, Failure>) {
-        self.last_answered = at;
-        if let Some(call) = self.of(episode) {
-            call.result = Some((at, result));
-            if result.is_ok() && matches!(call.operation, Operation::Write(_)) {
-                self.last_write = Some(call.clone());
-            }
+    /// Notes that a client takes a call.
+    pub(crate) fn begin(&mut self, id: ActionId, client: u16, operation: &Operation, at: Instant) {
+        // The rollback of a scenario ends the calls of its clients without a result.
+        if let Some(earlier) = self.of_client(client).map(|call| call.id) {
+            self.forget(earlier);
+        }
+        if let Some(call) = self.of(id) {
+            (call.client, call.operation) = (Some((client, at)), operation.clone());
         }
     }
 
-    /// Reports whether a leader's reports lack the last write that has succeeded. They may be up to `late` later than
-    /// the answer.
-    pub(super) fn awaits_report(&self, now: Instant, late: Duration, leader: &Node) -> bool {
-        let applied = leader.status.as_ref().map(|status| status.last_applied);
-        self.last_write.as_ref().is_some_and(|call| {
-            call.result.is_some_and(|(at, _)| now < at + late)
-                && leader.snapshot_index <= call.after
-                && !call.equal(leader).any(|(index, _)| Some(index) <= applied)
-        })
+    /// Ends the calls that wait in line.
+    pub(crate) fn cancel_line(&mut self, at: Instant) {
+        for call in self.open.iter_mut().filter(|call| call.client.is_none()) {
+            call.result = Some((at, Err(Failure::Cancelled)));
+        }
     }
 
-    /// Returns the call that began an episode.
-    pub(super) fn of(&mut self, episode: u32) -> Option<&mut Call> {
-        self.open.iter_mut().find(|call| call.episode == episode)
+    pub(super) fn of(&mut self, id: ActionId) -> Option<&mut Call> {
+        self.open.iter_mut().find(|call| call.id == id)
     }
 
-    /// Removes the call that began an episode.
-    pub(super) fn forget(&mut self, episode: u32) {
-        self.open.retain(|call| call.episode != episode);
+    /// Returns the call on which a client works.
+    pub(crate) fn of_client(&mut self, client: u16) -> Option<&mut Call> {
+        self.open
+            .iter_mut()
+            .find(|call| call.result.is_none() && call.client.is_some_and(|(own, _)| own == client))
     }
 
-    /// Reports whether the call of an episode waits on a side without a majority.
-    pub(super) fn is_stranded(&self, episode: u32, cluster: &Cluster) -> bool {
-        (self.open.iter()).any(|call| call.episode == episode && call.stranded_with(cluster).is_some())
+    pub(super) fn forget(&mut self, id: ActionId) {
+        self.open.retain(|call| call.id != id);
     }
 
-    /// Reports whether there are calls from before an episode.
-    pub(super) fn has_earlier(&self, episode: u32) -> bool {
-        self.open.iter().any(|call| call.episode < episode)
+    /// Returns when a read began, if one waits.
+    pub(crate) fn read_since(&self) -> Option<Instant> {
+        let mut reads = self
+            .open
+            .iter()
+            .filter(|call| call.result.is_none() && matches!(call.operation, Operation::Read(_)));
+        reads.find_map(|call| Some(call.client?.1))
     }
 
-    /// Reports whether all calls have a result or can get none, except for that of the episode `own`.
-    pub(super) fn are_answered(&self, own: Option<u32>, cluster: &Cluster) -> bool {
-        let is_over = |call: &Call| call.result.is_some() || call.stranded_with(cluster).is_some();
-        self.open.iter().all(|call| Some(call.episode) == own || is_over(call))
+    /// Reports whether a call waits on a side without a majority.
+    pub(super) fn is_stranded(&self, id: ActionId, cluster: &Cluster) -> bool {
+        self.open
+            .iter()
+            .any(|call| call.id == id && call.stranded_with(cluster).is_some())
     }
 
-    /// Reports whether the reports show the whole way of each answered write that a former leader had stored. An answer
-    /// is quicker than the report of the commit, which may be up to `late` later.
-    pub(super) fn are_reported(&self, now: Instant, late: Duration, cluster: &Cluster, leader: &Node) -> bool {
-        let commit = leader.last_committed();
-        self.open.iter().all(|call| match (call.result, call.entry) {
-            (Some((at, Ok(_))), Some((_, term))) if term < leader.term() => {
-                let mut reached = cluster.nodes().filter(|node| is_reached(cluster, leader, node));
-                let is_committed = call.find(leader).is_some_and(|(index, _)| index <= commit);
-                (is_committed || now >= at + late) && !reached.any(|node| call.is_stale_on(node, leader))
+    /// Reports whether there are other calls than this one.
+    pub(super) fn has_earlier(&self, own: ActionId) -> bool {
+        self.open.iter().any(|call| call.id != own)
+    }
+
+    /// Reports whether all other calls than this one are told, or can get no result.
+    pub(super) fn are_told(&self, own: ActionId, cluster: &Cluster) -> bool {
+        self.open
+            .iter()
+            .all(|call| call.id == own || call.stranded_with(cluster).is_some())
+    }
+
+    /// Returns the statements about a node that drops its entries from `from` to `last`: one for each call among them, or else a general one.
+    pub(super) fn overwritten(&self, node: NodeId, term: Term, from: LogIndex, last: LogIndex) -> Vec<Claim> {
+        let of_call = |call: &Call| match (&call.operation, call.entry?) {
+            (Operation::Write(write), (own, index)) if own == term && (from..=last).contains(&index) => {
+                Some(Claim::Overwrites {
+                    node,
+                    index,
+                    write: write.clone(),
+                })
             }
-            _ => true,
-        })
-    }
-
-    /// Returns the statement about the retries of the oldest call that needed several.
-    pub(super) fn retries(&self) -> Option<Claim> {
-        self.open.iter().find_map(Call::retries)
-    }
-
-    /// Returns the write of a call whose first entry is the one of this term at this index.
-    pub(super) fn write_at(&self, index: LogIndex, term: Term) -> Option<&Write> {
-        self.open.iter().find_map(|call| match (&call.operation, call.entry) {
-            (Operation::Write(write), Some((_, own))) if (call.index, own) == (index, term) => Some(write),
             _ => None,
-        })
+        };
+        let claims: Vec<Claim> = self.open.iter().filter_map(of_call).collect();
+        if claims.is_empty() {
+            vec![Claim::Drops { node, index: from }]
+        } else {
+            claims
+        }
     }
 
     /// Returns the last call without a result.
@@ -303,43 +239,23 @@ impl Calls {
         self.open.iter().rfind(|call| call.result.is_none())
     }
 
-    /// Removes the calls with a result, except for that of the episode `own`. Returns one statement about them.
-    pub(super) fn take_answers(&mut self, own: Option<u32>, cluster: &Cluster) -> Option<Claim> {
-        let has_ended = |call: &mut Call| call.result.is_some() && Some(call.episode) != own;
-        let mut ended: Vec<Call> = self.open.extract_if(.., has_ended).collect();
-        // A sum would hide the only write that was lost and sent again. The others have ended under their own headings.
-        let is_resent = |call: &Call| call.detour(cluster) == Some(Detour::SentAgain);
-        let is_news = |call: &Call| !call.has_ending || is_resent(call) || matches!(call.result, Some((_, Err(_))));
-        if ended.iter().any(is_resent) && ended.iter().filter(|call| is_news(call)).count() == 1 {
-            ended.retain(is_news);
+    /// Removes the oldest call with a result other than `own`, and returns the statement about it. Unless that `is_urgent`, it waits for
+    /// the overwriting of its entry.
+    pub(super) fn take_answer(&mut self, own: Option<ActionId>, is_urgent: bool, cluster: &Cluster) -> Option<Claim> {
+        let position = self
+            .open
+            .iter()
+            .position(|call| call.result.is_some() && Some(call.id) != own)?;
+        if !is_urgent && self.open[position].awaits_overwrite(cluster) {
+            return None;
         }
-        match &ended[..] {
-            [] => None,
-            [call] => call.answer(cluster),
-            _ => Some(Claim::AnsweredMany {
-                count: ended.len(),
-                failed: ended
-                    .iter()
-                    .filter(|call| matches!(call.result, Some((_, Err(_)))))
-                    .count(),
-            }),
-        }
+        self.open.remove(position).answer(cluster)
     }
 
-    /// Finds the entries of the calls. Of equal writes, the earlier call gets the earlier entry.
+    /// Finds the first entries of the calls.
     pub(super) fn find_entries(&mut self, cluster: &Cluster) {
-        for position in 0..self.open.len() {
-            let call = &self.open[position];
-            let Some(leader) = call.leader(cluster).filter(|_| call.entry.is_none()) else {
-                continue;
-            };
-            let found = call.equal(leader).next();
-            if let Some((index, id)) = found {
-                self.open[position].take_entry(leader, index, id);
-                for later in &mut self.open[position + 1..] {
-                    later.others.push(id);
-                }
-            }
+        for call in self.open.iter_mut().filter(|call| call.entry.is_none()) {
+            call.entry = cluster.nodes().filter_map(|node| call.entries(node).next()).min();
         }
     }
 }

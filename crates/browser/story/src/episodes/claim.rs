@@ -2,11 +2,13 @@
 
 use ftqueue::{Answer, Operation, QueueId, Write};
 use node::client::Failure;
+use node::protocol::MessageAction;
 use raft_core::{LogIndex, NodeId, Standing, Term};
 use serde::{Deserialize, Serialize};
 use trace::Guarantee;
 
 use crate::diagnosis::Shortage;
+use crate::journal::Setting;
 
 /// Why a node refuses its vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,18 +39,6 @@ pub enum Detour {
     Repeated,
     /// The write was committed, although no majority can work together any more.
     InTime(Shortage),
-    /// The write had to wait or lost its leader, and was committed after its own episode.
-    Later,
-}
-
-/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds. Links store them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
-pub enum Setting {
-    /// How long a message takes, and how many get lost.
-    Network { delay_ms: (u64, u64), loss_percent: u64 },
-    /// The election timeout, and the time between heartbeats.
-    Timers { timeout_ms: (u64, u64), heartbeat_ms: u64 },
 }
 
 /// A statement about the cluster at an instant. `Display` formats it in English, in at most 16 words.
@@ -77,6 +67,14 @@ pub enum Claim {
     Split { sides: usize },
     /// The members are on several sides. That of the leader has only `count` of `all` voters.
     LeaderSplitOff { leader: NodeId, count: usize, all: usize },
+    /// The person has changed the fate of a message.
+    Altered {
+        from: NodeId,
+        to: NodeId,
+        action: MessageAction,
+    },
+    /// The next action has come before the story had anything to tell of this one.
+    Pending,
     /// The person has set these values.
     Set(Setting),
 
@@ -112,6 +110,8 @@ pub enum Claim {
         unwon: Option<Term>,
         votes: Option<(usize, usize)>,
     },
+    /// These nodes have asked for votes or pre-votes, and another one has won.
+    Loses { nodes: Vec<NodeId> },
     /// The node becomes leader, and no person has caused it. With `is_alone`, its own vote was enough.
     Elected { leader: NodeId, term: Term, is_alone: bool },
     /// The leader becomes a follower: because it learns of the term `newer`, or else because no majority answers.
@@ -179,8 +179,6 @@ pub enum Claim {
     },
     /// The node has answered a request of the reader with the name of the leader.
     Redirects { node: NodeId, leader: NodeId },
-    /// The reader has sent the operation so many times.
-    Retried { operation: Operation, tries: u32 },
     /// The write has this answer, and these nodes have applied it.
     Done {
         caller: Caller,
@@ -199,7 +197,7 @@ pub enum Claim {
         result: Result<Answer, Failure>,
         detour: Option<Detour>,
     },
-    /// So many calls of earlier episodes have ended, and `failed` of them without success.
+    /// So many calls of the load have ended, and `failed` of them without success.
     AnsweredMany { count: usize, failed: usize },
     /// The client has no result for the operation.
     Waits { caller: Caller, operation: Operation },
@@ -282,12 +280,21 @@ pub enum Claim {
 }
 
 impl Claim {
-    /// Reports whether it tells of a second candidate or of dropped entries. Without it, the picture would contradict the sentence before.
+    /// Reports whether it tells of a failed candidacy, of dropped entries or of an answer. These never give way when room is short.
     pub(crate) fn is_surprise(&self) -> bool {
-        matches!(
-            self,
-            Claim::Competes { .. } | Claim::Drops { .. } | Claim::Overwrites { .. }
-        )
+        self.dropped_entry().is_some()
+            || matches!(
+                self,
+                Claim::Competes { .. } | Claim::Refuses { .. } | Claim::Loses { .. } | Claim::Answered { .. }
+            )
+    }
+
+    /// Returns the entry that a node drops, if it tells of that.
+    pub(crate) fn dropped_entry(&self) -> Option<LogIndex> {
+        match self {
+            Claim::Drops { index, .. } | Claim::Overwrites { index, .. } => Some(*index),
+            _ => None,
+        }
     }
 
     /// Returns the one node that the sentence is about. The picture lights it.
@@ -298,9 +305,11 @@ impl Claim {
             | C::Wiped { nodes }
             | C::Paused { nodes, .. }
             | C::Start { nodes }
+            | C::Loses { nodes }
             | C::CaughtUp { nodes, .. } => nodes.first().copied().filter(|_| nodes.len() == 1),
             C::Back { node, .. }
             | C::CutOff { node, .. }
+            | C::Altered { to: node, .. }
             | C::TimesOut { node, .. }
             | C::Stands { node, .. }
             | C::Competes { node, .. }
@@ -342,7 +351,7 @@ impl Claim {
             | C::AnsweredMany { .. }
             | C::Waits { .. }
             | C::Split { .. }
-            | C::Retried { .. }
+            | C::Pending
             | C::Stranded { .. }
             | C::BothMajorities { .. }
             | C::Set(_)

@@ -5,7 +5,6 @@ use node::protocol::{ITEMS_SHOWN_MAX, MessageSummary};
 use raft_core::{Duration, Instant, LogIndex, Payload, Role, Timing};
 
 use super::Sentence;
-use super::action::Action;
 use super::calls::Call;
 use super::claim::Claim;
 use super::ledger::{LeaderFinding, write_id};
@@ -16,6 +15,7 @@ use crate::diagnosis::{
     Shortage, follows, has_unseen, is_reached, is_starting, lacks_data, may_follow, shortage, steady_leader, team,
 };
 use crate::flights::Flight;
+use crate::journal::Act;
 use crate::members::{goals, longest_timeout};
 use crate::recovery::{DataLoss, recovers_by_itself, reported_loss};
 
@@ -25,6 +25,8 @@ const PATIENCE_TIMEOUTS: u64 = 3;
 const PATIENCE_TIMEOUTS_WITHOUT_DATA: u64 = 9;
 /// How much longer it waits for a node that starts. The browser needs this time, whatever the timers are.
 const BOOT_PATIENCE: Duration = Duration::from_millis(5_000);
+/// The same for a call that waits for its turn or its queue. Time runs at full speed then, also while a busy page stands still.
+const TURN_PATIENCE: Duration = Duration::from_millis(15_000);
 /// The most entries among which the pushes are counted.
 const COUNTED_MAX: u64 = 1_000;
 
@@ -33,10 +35,12 @@ impl<'a> Telling<'a> {
     pub(super) fn end(&mut self) -> bool {
         let cluster = self.cluster;
         let last = self.episode.sentences.iter().map(|sentence| sentence.at).max();
-        // A call in line comes nearer to its turn with each answer.
-        let silence = self
-            .now
-            .since(last.unwrap_or(self.scene.began).max(self.calls.last_answered));
+        let turn = match self.calls.of(self.scene.action).map(|call| call.client) {
+            Some(Some((_, begun))) => Some(begun),
+            Some(None) => steady_leader(cluster).map(|_| self.now.min(self.scene.began + TURN_PATIENCE)),
+            None => None,
+        };
+        let silence = self.now.since(last.max(turn).unwrap_or(self.scene.began));
         self.scene.has_lacked_data |= lacks_data(cluster) && shortage(cluster).is_none();
         let timeouts = if self.scene.has_lacked_data {
             PATIENCE_TIMEOUTS_WITHOUT_DATA
@@ -71,7 +75,7 @@ impl<'a> Telling<'a> {
         }
         match steady_leader(cluster) {
             Some(leader) => self.end_with_leader(leader, gives_up),
-            None if has_unseen(cluster) && self.tell_own_answer(Rank::Last) => true,
+            None if has_unseen(cluster) && self.tell_own_answer() => true,
             None if gives_up => {
                 self.end_unsettled(if has_unseen(cluster) {
                     Claim::Unseen
@@ -117,16 +121,16 @@ impl<'a> Telling<'a> {
         };
         // The result follows the answer a moment later.
         let since = Instant(self.now.0.saturating_sub(heartbeat.0)).max(self.scene.began);
-        let is_call = matches!(self.scene.gesture.first, Action::Call(_));
+        let is_call = matches!(self.scene.gesture.first, Act::Call(_));
         (is_call && is_new)
             || (self.calls.waiting().is_some() && cluster.flights.between(since, self.now).any(is_late_answer))
     }
 
     /// Ends without a leader that works. `why` is the last sentence, unless the episode's own call waits.
     fn end_unsettled(&mut self, why: Claim) {
-        self.tell_own_answer(Rank::Answer);
-        self.tell_earlier_answers();
-        let is_call = matches!(self.scene.gesture.first, Action::Call(_));
+        self.tell_earlier_answers(true);
+        self.tell_own_answer();
+        let is_call = matches!(self.scene.gesture.first, Act::Call(_));
         let waiting = self.calls.waiting().filter(|_| self.has_room(Rank::Answer));
         let Some(waits) = waiting.map(Call::keeps_trying) else {
             return self.tell(Rank::Last, why);
@@ -137,7 +141,7 @@ impl<'a> Telling<'a> {
     }
 
     fn end_with_leader(&mut self, leader: &'a Node, gives_up: bool) -> bool {
-        let (cluster, number) = (self.cluster, self.episode.number);
+        let (cluster, own_call) = (self.cluster, self.scene.action);
         let commit = leader
             .status
             .as_ref()
@@ -146,21 +150,13 @@ impl<'a> Telling<'a> {
             .request
             .as_ref()
             .is_none_or(|request| request.is_fulfilled(cluster));
-        let are_answered = self.calls.are_answered(Some(number), cluster)
-            && self
-                .calls
-                .are_reported(self.now, self.timing.heartbeat, cluster, leader);
-        if are_answered {
-            self.tell_earlier_answers();
-        }
         let is_call_over = self.is_call_over(leader);
-        // An answer is quicker than the leader's report of the commit.
-        let is_answer = |told: &&Sentence| matches!(told.claim, Claim::Answered { .. } | Claim::AnsweredMany { .. });
+        // The answer of a server is quicker than its report of the commit.
+        let is_answer = |told: &&Sentence| matches!(told.claim, Claim::Answered { .. });
         let answered = self.episode.sentences.iter().rfind(is_answer);
         let is_reported =
             commit == leader.last_index() || answered.is_none_or(|told| self.now >= told.at + self.timing.heartbeat);
-        let awaits_report = self.calls.awaits_report(self.now, self.timing.election_max, leader);
-        let is_over = is_fulfilled && are_answered && is_call_over && is_reported && !awaits_report;
+        let is_over = is_fulfilled && self.calls.are_told(own_call, cluster) && is_call_over && is_reported;
         // Under load the commit index never rests, so the nodes must only reach the one at which all was done.
         let fixed = self.scene.goal.filter(|(term, _)| *term == leader.term());
         let goal = fixed.map_or(commit, |(_, goal)| goal);
@@ -171,7 +167,7 @@ impl<'a> Telling<'a> {
                 .as_ref()
                 .is_some_and(|own| own.configuration.member(node.id).is_some())
         };
-        let needs_apply = self.calls.of(number).is_some_and(|call| call.applied_by.is_some());
+        let needs_apply = self.calls.of(own_call).is_some_and(|call| call.applied_by.is_some());
         let is_level = |node: &Node| {
             let has_queues = applied(node) >= goal || (!needs_apply && node.queues == leader.queues);
             follows(leader, node) && node.last_index() >= goal && has_queues
@@ -187,7 +183,7 @@ impl<'a> Telling<'a> {
             return false;
         }
 
-        self.tell_earlier_answers();
+        self.tell_earlier_answers(true);
         // A node that joins has caught up before it got its vote, and its own sentences say so.
         let joins = |node: &Node| {
             let mut named = self.request.iter().flat_map(|request| goals(&request.body));
@@ -222,14 +218,14 @@ impl<'a> Telling<'a> {
     /// Reports whether the episode's own call has a result, and the leader's report about it has arrived.
     fn is_call_over(&mut self, leader: &Node) -> bool {
         let is_confirmed = self.told(&|told| matches!(told, Claim::Confirmed { .. })) > 0;
-        let Some(call) = self.calls.of(self.episode.number) else {
+        let Some(call) = self.calls.of(self.scene.action) else {
             return true;
         };
         let Some((at, _)) = call.result else {
             return call.stranded_with(self.cluster).is_some() && self.now >= self.scene.began + self.timing.heartbeat;
         };
         if call.applied_by.is_none() {
-            call.applied_by = call.equal(leader).last().map(|(index, _)| index);
+            call.applied_by = call.entries(leader).last().map(|(_, index)| index);
         }
         let is_reported = call.applied_by.is_some_and(|index| applied(leader) >= index);
         is_reported || is_confirmed || self.now >= at + self.timing.heartbeat
@@ -239,7 +235,7 @@ impl<'a> Telling<'a> {
     fn meaning(&mut self, leader: &Node, lagging: Option<&Node>) -> Claim {
         let finding = self.ledger.check_leader(self.now, leader);
         if let LeaderFinding::Lacks(index) = finding {
-            self.tell_own_answer(Rank::Answer);
+            self.tell_own_answer();
             return Claim::Lost {
                 leader: leader.id,
                 index,
@@ -302,12 +298,10 @@ impl<'a> Telling<'a> {
 
     /// Returns what has become of the episode's own call, if it has one.
     fn call_outcome(&mut self) -> Option<Claim> {
-        let (cluster, number) = (self.cluster, self.episode.number);
-        let call = self.calls.of(number)?;
+        let (cluster, own_call) = (self.cluster, self.scene.action);
+        let call = self.calls.of(own_call)?;
         let Some(answered) = call.answer(cluster) else {
-            let waits = call.waits(cluster);
-            self.tell_retries();
-            return Some(waits);
+            return Some(call.waits(cluster));
         };
         let has_applied = |node: &&Node| {
             node.is_up() && call.applied_by.is_some_and(|index| applied(node) >= index) && node.term() == cluster.term()
@@ -322,14 +316,14 @@ impl<'a> Telling<'a> {
             },
             _ => answered,
         };
-        self.calls.forget(number);
+        self.calls.forget(own_call);
         Some(outcome)
     }
 
     /// Returns what has become of a change of the members, and forgets the request.
     fn request_outcome(&mut self, leader: &Node) -> Option<Claim> {
         let request = self.request.take()?;
-        let is_own = matches!(self.scene.gesture.first, Action::Admin(_));
+        let is_own = matches!(self.scene.gesture.first, Act::Admin(_));
         let outcome = if request.is_fulfilled(self.cluster) {
             let &(node, standing) = goals(&request.body).first()?;
             let all = self.cluster.tally_for(leader, &|_| true);
@@ -349,9 +343,13 @@ impl<'a> Telling<'a> {
         None
     }
 
-    /// Returns where the items of the first queue with items are, if a majority has them as the leader does.
+    /// Returns where the items of the shown queue are, or else of the first with items, if a majority has them as the leader does.
     fn items_kept(&self, leader: &Node) -> Option<Claim> {
-        let queue = leader.queues.queues.iter().find(|queue| queue.size > 0)?;
+        let mut filled = leader.queues.queues.iter().filter(|queue| queue.size > 0);
+        let queue = filled
+            .clone()
+            .find(|queue| self.queue.is_some_and(|name| name.names(queue)))
+            .or_else(|| filled.next())?;
         // A summary has only the first items of a long queue.
         let is_whole = queue.size <= ITEMS_SHOWN_MAX as u64;
         let has = |node: &Node| {

@@ -7,16 +7,13 @@ use raft_core::{
     Standing, Term, VoteRefusal,
 };
 
-use super::action::Action;
 use super::claim::{Claim, Objection};
 use super::scene::{Rank, Telling};
-use crate::cluster::Node;
+use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{has_unseen, reaches_majority, works};
+use crate::journal::Act;
 use crate::members::goals;
 use crate::quorum::Tally;
-
-/// The most elections that one episode tells.
-const WINS_MAX: usize = 8;
 
 impl Telling<'_> {
     /// Drafts sentences for the events since the last update.
@@ -57,6 +54,7 @@ impl Telling<'_> {
                         *term,
                         counted_votes(node, votes).filter(|_| has_same_members),
                     );
+                    self.draft_losers(*at, *id, *term);
                 }
                 self.draft_election(*at, node, event, timed_out);
                 self.draft_return(*at, node, event);
@@ -90,6 +88,7 @@ impl Telling<'_> {
             Event::BecamePreCandidate { .. } | Event::BecameCandidate { .. } if self.is_call_stranded() => {}
             Event::BecamePreCandidate { term } if timed_out => self.draft_timeout(at, node, term, false),
             Event::BecameCandidate { term } => {
+                self.scene.rivals.push(id);
                 if timed_out && self.told(&|told| matches!(told, Claim::TimesOut { .. })) == 0 {
                     self.draft_timeout(at, node, term, true);
                 } else if self.told(&|told| started_term(told) == Some(term)) > 0 {
@@ -156,7 +155,7 @@ impl Telling<'_> {
             Event::Leadership(LeadershipEvent::TransferStarted { to, .. }) => {
                 self.draft(at, node.term(), Rank::Detail, 1, Claim::HandsOver { from: id, to });
             }
-            Event::ReadConfirmed { .. } if matches!(self.scene.gesture.first, Action::Call(Operation::Read(_))) => {
+            Event::ReadConfirmed { .. } if matches!(self.scene.gesture.first, Act::Call(Operation::Read(_))) => {
                 self.draft(at, node.term(), Rank::Detail, 1, Claim::Confirmed { leader: id });
             }
             _ => {}
@@ -174,7 +173,7 @@ impl Telling<'_> {
             at,
             term,
             Rank::Turn,
-            WINS_MAX,
+            usize::MAX,
             Claim::Wins {
                 leader: node.id,
                 term,
@@ -183,6 +182,16 @@ impl Telling<'_> {
                 votes,
             },
         );
+    }
+
+    /// Drafts the end of the other candidacies, because a node has won. A refusal that was told is such an end already.
+    fn draft_losers(&mut self, at: Instant, winner: NodeId, term: Term) {
+        let rivals = std::mem::take(&mut self.scene.rivals);
+        let mut nodes = losers(self.cluster, &rivals, winner, term);
+        nodes.retain(|id| self.told(&|told| matches!(told, Claim::Refuses { candidate, .. } if candidate == id)) == 0);
+        if !nodes.is_empty() {
+            self.draft(at, term, Rank::Turn, usize::MAX, Claim::Loses { nodes });
+        }
     }
 
     fn draft_timeout(&mut self, at: Instant, node: &Node, term: Term, starts_term: bool) {
@@ -212,6 +221,9 @@ impl Telling<'_> {
         }
         // The timer of a node that was cut off earlier runs out again and again.
         if is_stirred || (reaches_majority(self.cluster, node) && (starts_term || self.needs_election())) {
+            if self.told(&|told| matches!(told, Claim::TimesOut { .. })) == 0 {
+                self.scene.rivals.push(node.id);
+            }
             let claim = Claim::TimesOut {
                 node: node.id,
                 is_first,
@@ -226,7 +238,7 @@ impl Telling<'_> {
     /// Drafts how a node comes back and catches up.
     fn draft_return(&mut self, at: Instant, node: &Node, event: &Event) {
         let id = node.id;
-        let is_started = self.scene.gesture.first == Action::Start(id) && self.scene.gesture.nodes.len() == 1;
+        let is_started = self.scene.gesture.first == Act::Start(id) && self.scene.gesture.nodes.len() == 1;
         let claim = match *event {
             Event::BecameFollower {
                 reason: FollowReason::Booted,
@@ -252,7 +264,7 @@ impl Telling<'_> {
                 ..
             } if self.scene.away.contains(&id)
                 && self.scene.leader == Some((leader, term))
-                && !matches!(self.scene.gesture.first, Action::Call(_) | Action::Admin(_)) =>
+                && !matches!(self.scene.gesture.first, Act::Call(_) | Act::Admin(_)) =>
             {
                 Claim::Follows { node: id, leader }
             }
@@ -260,36 +272,31 @@ impl Telling<'_> {
             Event::AppendRefused {
                 reason: AppendRefusal::Gap { last_index, .. },
                 ..
-            } if is_started && !self.calls.has_earlier(self.episode.number) => Claim::LogEnds {
+            } if is_started && !self.calls.has_earlier(self.scene.action) => Claim::LogEnds {
                 node: id,
                 index: last_index.next(),
             },
             Event::Truncated {
                 from,
+                last,
                 our_term,
                 leader_term,
-                ..
-            } if our_term != leader_term => match self.calls.write_at(from, our_term).cloned() {
-                _ if self.told(&|told| matches!(told, Claim::Drops { .. } | Claim::Overwrites { .. })) > 0 => return,
-                Some(write) => Claim::Overwrites {
-                    node: id,
-                    index: from,
-                    write,
-                },
-                None => Claim::Drops { node: id, index: from },
-            },
+            } if our_term != leader_term => {
+                for claim in self.calls.overwritten(id, our_term, from, last) {
+                    // One node stands for all that drop the same entry.
+                    if self.told(&|told| told.dropped_entry() == claim.dropped_entry()) == 0 {
+                        self.draft(at, node.term(), Rank::Turn, usize::MAX, claim);
+                    }
+                }
+                return;
+            }
             Event::SnapshotInstalled {
                 last_included_index: index,
                 ..
             } => Claim::GetsSnapshot { node: id, index },
             _ => return,
         };
-        let rank = if matches!(claim, Claim::Overwrites { .. }) {
-            Rank::Turn
-        } else {
-            Rank::Detail
-        };
-        self.draft(at, node.term(), rank, 1, claim);
+        self.draft(at, node.term(), Rank::Detail, 1, claim);
     }
 
     /// Drafts the steps of the change that a person has asked for.
@@ -327,6 +334,18 @@ impl Telling<'_> {
             self.draft(at, node.term(), Rank::Detail, 1, claim);
         }
     }
+}
+
+/// Returns those of the nodes that have asked for votes whose candidacy the win of a term has ended.
+pub(super) fn losers(cluster: &Cluster, rivals: &[NodeId], winner: NodeId, term: Term) -> Vec<NodeId> {
+    let has_lost =
+        |node: &&Node| node.id != winner && node.is_up() && node.term() <= term && node.role() != Some(Role::Leader);
+    cluster
+        .nodes()
+        .filter(has_lost)
+        .map(|node| node.id)
+        .filter(|id| rivals.contains(id))
+        .collect()
 }
 
 /// Returns the term in which a statement makes a node candidate.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ftqueue::{Command, Sequence, SessionId};
-use raft_core::{Entry, Instant, LogIndex, NodeId, Payload};
+use raft_core::{Entry, Instant, LogIndex, Payload};
 
 use crate::cluster::{Cluster, Node};
 
@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, Node};
 const WRITES_MAX: usize = 128;
 
 /// Identifies a write, also in an entry that repeats it.
-pub(super) type WriteId = (SessionId, Sequence);
+pub(crate) type WriteId = (SessionId, Sequence);
 
 /// Returns the write of an entry, if it has one.
 pub(super) fn write_id(entry: &Entry<Command>) -> Option<WriteId> {
@@ -37,19 +37,20 @@ pub(super) enum LeaderFinding {
 pub(super) struct Ledger {
     writes: BTreeMap<LogIndex, WriteId>,
     /// The commit index of each node at the last call.
-    read_to: BTreeMap<NodeId, LogIndex>,
+    read_to: Vec<LogIndex>,
     doubtful_since: Option<Instant>,
 }
 
 impl Ledger {
     /// Adds the writes that nodes have committed since the last call.
     pub(super) fn note(&mut self, now: Instant, cluster: &Cluster) {
-        for node in cluster.nodes() {
+        self.read_to.resize(cluster.nodes().count(), LogIndex::ZERO);
+        for (position, node) in cluster.nodes().enumerate() {
             let commit = node
                 .status
                 .as_ref()
                 .map_or(LogIndex::ZERO, |status| status.commit_index);
-            let before = self.read_to.insert(node.id, commit).unwrap_or_default();
+            let before = std::mem::replace(&mut self.read_to[position], commit);
             let first = before.0.max(commit.0.saturating_sub(WRITES_MAX as u64)) + 1;
             for index in (first..=commit.0).map(LogIndex) {
                 let Some(id) = node.entry(index).map(write_id) else {
@@ -83,6 +84,27 @@ impl Ledger {
             None if self.doubtful_since.is_some() => LeaderFinding::Doubtful,
             None => LeaderFinding::Whole,
         }
+    }
+
+    /// Returns the first writes of which no running node shows that they are committed, and whether any write may be lost.
+    pub(super) fn recall(&self, cluster: &Cluster) -> (Vec<(LogIndex, WriteId)>, bool) {
+        const RECALLED_MAX: usize = 8;
+        let shows = |node: &Node, index, id| {
+            index <= node.snapshot_index
+                || (index <= node.last_committed() && node.entry(index).and_then(write_id) == Some(id))
+        };
+        let hidden = self
+            .writes
+            .iter()
+            .map(|(index, id)| (*index, *id))
+            .filter(|(index, id)| !cluster.nodes().any(|node| shows(node, *index, *id)));
+        (hidden.take(RECALLED_MAX).collect(), self.doubtful_since.is_some())
+    }
+
+    /// Takes over what [`Ledger::recall`] has returned.
+    pub(super) fn remember(&mut self, writes: &[(LogIndex, WriteId)], is_doubtful: bool, now: Instant) {
+        self.writes.extend(writes.iter().copied());
+        self.doubtful_since = is_doubtful.then_some(now);
     }
 
     /// Forgets the writes. The next reports bring back those that the rollback has kept.

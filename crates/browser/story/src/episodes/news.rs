@@ -24,6 +24,8 @@ pub(super) struct Election {
     pub(super) leader: NodeId,
     pub(super) term: Term,
     pub(super) is_alone: bool,
+    /// The candidates since it began.
+    pub(super) rivals: Vec<NodeId>,
     pub(super) began: Instant,
     /// When the node became leader.
     pub(super) at: Instant,
@@ -40,7 +42,7 @@ pub(super) struct News {
     /// When a node has sent the client to a leader, with these two.
     pub(super) redirections: Vec<(Instant, NodeId, NodeId)>,
     /// Whether `events` has an election that was won.
-    has_winner: bool,
+    pub(super) has_winner: bool,
 }
 
 impl News {
@@ -72,7 +74,10 @@ impl News {
 
     fn add_event(&mut self, node: NodeId, at: Instant, event: &Event, is_open: bool) {
         let is_needed = match event {
-            Event::BecameLeader { .. } | Event::BecameCandidate { .. } | Event::ElectionTimedOut { .. } => true,
+            Event::BecameLeader { .. }
+            | Event::BecameCandidate { .. }
+            | Event::ElectionTimedOut { .. }
+            | Event::Truncated { .. } => true,
             _ if is_resignation(event) => true,
             Event::BecameFollower { .. }
             | Event::BecamePreCandidate { .. }
@@ -81,7 +86,6 @@ impl News {
                 reason: AppendRefusal::Gap { .. },
                 ..
             }
-            | Event::Truncated { .. }
             | Event::SnapshotInstalled { .. }
             | Event::ReadConfirmed { .. }
             | Event::Leadership(_)
@@ -105,20 +109,23 @@ impl News {
     /// Returns the events since the last call, in the order of their instants.
     pub(super) fn take_events(&mut self) -> Vec<(Instant, NodeId, Event)> {
         self.has_winner = false;
-        let mut sorted: Vec<(Instant, NodeId, Event)> = Vec::new();
-        for event in self.events.drain(..) {
-            sorted.insert(sorted.partition_point(|earlier| earlier.0 <= event.0), event);
-        }
-        sorted
+        std::mem::take(&mut self.events)
     }
 
-    /// Removes the event that a node has stopped leading because no majority answers. Returns its instant and its term.
-    pub(super) fn take_resignation(&mut self, of: NodeId) -> Option<(Instant, Term)> {
-        let is_its = |(_, node, event): &mut (Instant, NodeId, Event)| *node == of && is_resignation(event);
-        match self.events.extract_if(.., is_its).next()? {
-            (at, _, Event::BecameFollower { term, .. }) => Some((at, term)),
-            _ => None,
-        }
+    /// Removes the events in which a leader resigns because no majority answers, or a node drops entries. Returns them.
+    pub(super) fn take_losses(&mut self) -> Vec<(Instant, NodeId, Event)> {
+        self.events
+            .extract_if(.., |(.., event)| {
+                is_resignation(event) || matches!(event, Event::Truncated { .. })
+            })
+            .collect()
+    }
+
+    /// Reports whether a further event may get an episode of its own.
+    pub(super) fn has_more(&self) -> bool {
+        self.events.iter().any(|(.., event)| {
+            is_resignation(event) || matches!(event, Event::BecameLeader { .. } | Event::Truncated { .. })
+        })
     }
 
     /// Returns the next election whose winner has committed an entry, or has led for the time `wait`.
@@ -130,7 +137,6 @@ impl News {
         });
         let Some((at, leader, term, votes)) = won else {
             self.has_winner = false;
-            // Not by the page's clock: a busy page reads the beginning of an election long after its end.
             let latest = self.events.iter().map(|(at, ..)| *at).max()?;
             self.events.retain(|(at, ..)| latest.since(*at) <= span);
             return None;
@@ -142,6 +148,11 @@ impl News {
         let before = (self.events.iter()).filter(|(then, node, _)| votes.contains(node) && at.since(*then) <= span);
         let began = before.map(|(then, ..)| *then).min().unwrap_or(at);
         let is_alone = votes.len() == 1;
+        let stood = self
+            .events
+            .iter()
+            .filter(|(then, _, event)| (began..=at).contains(then) && matches!(event, Event::BecameCandidate { .. }));
+        let rivals = stood.map(|(_, node, _)| *node).collect();
         self.events.retain(|(then, _, event)| match event {
             Event::BecameLeader { term: other, .. } => (*then, *other) != (at, term),
             _ => *then > at,
@@ -150,6 +161,7 @@ impl News {
             leader,
             term,
             is_alone,
+            rivals,
             began,
             at,
             ended,
@@ -165,21 +177,4 @@ fn is_resignation(event: &Event) -> bool {
             ..
         }
     )
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_election_keeps_its_beginning_if_the_page_reads_it_late() {
-        let (mut news, node, timing) = (News::default(), NodeId(1), Timing::default());
-        let (now, wait) = (Instant(5_000_000), Duration(0));
-        let timeout = timing.election_min;
-        news.add_event(node, Instant(150_000), &Event::ElectionTimedOut { timeout }, false);
-        assert!(news.take_election(now, wait, &timing).is_none());
-        let (term, votes) = (Term(1), vec![node]);
-        news.add_event(node, Instant(190_000), &Event::BecameLeader { term, votes }, false);
-        assert_eq!(news.take_election(now, wait, &timing).unwrap().began, Instant(150_000));
-    }
 }

@@ -80,8 +80,7 @@ impl Story {
                     episode: episode.number,
                     told: position + 1,
                 };
-                // The clock of a node can be a little behind the page's.
-                (place, sentence.at.max(episode.began))
+                (place, sentence.at)
             })
         })
     }

@@ -2,21 +2,24 @@
 
 use node::protocol::{AdminRequest, Storage};
 use raft_core::{Instant, LogIndex, NodeId, Role, Term, Timing};
+use serde::{Deserialize, Serialize};
 
-use super::action::{Action, Gesture};
 use super::calls::Calls;
-use super::claim::{Claim, Setting};
+use super::claim::Claim;
+use super::gesture::Gesture;
 use super::ledger::Ledger;
 use super::news::News;
 use super::{Episode, SENTENCES_MAX, Sentence};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, steady_leader, works};
+use crate::journal::{Act, ActionId, QueueName, Setting};
 use crate::members::{is_fulfilled, longest_timeout};
 
 /// What the open episode remembers between updates.
 #[derive(Debug)]
 pub(super) struct Scene {
     pub(super) began: Instant,
+    pub(super) action: ActionId,
     pub(super) gesture: Gesture,
     /// Whether the actions were carried out and told.
     pub(super) is_opened: bool,
@@ -28,6 +31,8 @@ pub(super) struct Scene {
     pub(super) disturber: Option<NodeId>,
     /// The nodes that have acted as leader, and have not stepped down.
     pub(super) leading: Vec<NodeId>,
+    /// The candidates since the last win, and the node whose pre-vote was told.
+    pub(super) rivals: Vec<NodeId>,
     /// The nodes in a pre-vote that began in this episode.
     pub(super) trying: Vec<NodeId>,
     /// The nodes that did not work with the leader before the actions.
@@ -52,7 +57,7 @@ pub(super) struct Scene {
 
 impl Scene {
     /// Returns the scene of actions that are not carried out yet.
-    pub(super) fn new(began: Instant, gesture: Gesture, cluster: &Cluster) -> Scene {
+    pub(super) fn new(began: Instant, action: ActionId, gesture: Gesture, cluster: &Cluster) -> Scene {
         let leader = cluster.leader();
         let ids = |has: &dyn Fn(&Node) -> bool| cluster.nodes().filter(|node| has(node)).map(|node| node.id).collect();
         let is_away = |node: &Node| match leader {
@@ -61,7 +66,9 @@ impl Scene {
         };
         Scene {
             began,
+            action,
             gesture,
+            rivals: Vec::new(),
             is_opened: false,
             leader: leader.map(|leader| (leader.id, leader.term())),
             was_steady: steady_leader(cluster).is_some(),
@@ -82,15 +89,10 @@ impl Scene {
             goal: None,
         }
     }
-
-    /// Reports whether a majority has worked with the same leader before the actions, and does so now.
-    pub(super) fn keeps_leader(&self, cluster: &Cluster) -> bool {
-        self.was_steady && steady_leader(cluster).map(|leader| (leader.id, leader.term())) == self.leader
-    }
 }
 
 /// A change of the members or of the leader that a person has asked for.
-#[derive(Debug)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Request {
     pub(super) body: AdminRequest,
     /// The leader at that time.
@@ -127,6 +129,8 @@ pub(super) struct Telling<'a> {
     pub(super) now: Instant,
     pub(super) cluster: &'a Cluster,
     pub(super) timing: Timing,
+    /// The queue that the stage shows.
+    pub(super) queue: Option<QueueName>,
     pub(super) scene: &'a mut Scene,
     pub(super) episode: &'a mut Episode,
     pub(super) news: &'a mut News,
@@ -148,13 +152,26 @@ impl Telling<'_> {
         for (at, term, rank, claim) in std::mem::take(&mut self.drafts) {
             self.tell_at(at, term, rank, claim);
         }
+        self.tell_earlier_answers(is_cut_short);
         if self.end() {
             return true;
         }
         if is_cut_short {
-            self.tell_own_answer(Rank::Last);
+            self.tell_own_answer();
+            self.tell_if_untold();
         }
         is_cut_short
+    }
+
+    /// Gives an action a sentence if the next one comes before it has had any effect.
+    fn tell_if_untold(&mut self) {
+        let is_about_action = |told: &Claim| !matches!(told, Claim::Answered { .. });
+        let claim = match self.calls.of(self.scene.action).map(|call| call.waits(self.cluster)) {
+            Some(waits) if self.told(&is_about_action) == 0 => waits,
+            None if self.episode.sentences.is_empty() => Claim::Pending,
+            _ => return,
+        };
+        self.tell(Rank::Last, claim);
     }
 
     /// Tells what the actions have done, as far as the cluster confirms it.
@@ -164,41 +181,47 @@ impl Telling<'_> {
         let all = |has: &dyn Fn(&Node) -> bool| gesture.nodes.iter().all(|id| cluster.node(*id).is_some_and(has));
         let nodes = gesture.nodes.clone();
         let claim = match gesture.first {
-            Action::Crash(id) if all(&|node| !node.runs()) => Some(Claim::Gone {
+            Act::Crash(id) if all(&|node| !node.runs()) => Some(Claim::Gone {
                 led: nodes.len() == 1 && Some(id) == leader && cluster.members_only().count() > 1,
                 keeps_disk: all(&keeps_log),
                 nodes,
             }),
-            Action::Wipe(_) if all(&|node| !node.runs()) => Some(Claim::Wiped { nodes }),
-            Action::SetPaused(_, is_paused) if all(&|node| node.runs() && node.paused == is_paused) => {
+            Act::Wipe(_) if all(&|node| !node.runs()) => Some(Claim::Wiped { nodes }),
+            Act::SetPaused(_, is_paused) if all(&|node| node.runs() && node.paused == is_paused) => {
                 Some(Claim::Paused { nodes, is_paused })
             }
-            Action::Start(_) if nodes.len() > 1 && all(&Node::runs) => Some(Claim::Start { nodes }),
-            Action::Recover => Some(Claim::Recovered),
-            Action::Link { .. } => Some(match gesture.isolated {
+            Act::Start(_) if nodes.len() > 1 && all(&Node::runs) => Some(Claim::Start { nodes }),
+            Act::Recover => Some(Claim::Recovered),
+            Act::Message(message, to, action) => Some(Claim::Altered {
+                from: message.from,
+                to,
+                action,
+            }),
+            Act::Link { .. } => Some(match gesture.isolated {
                 Some(node) => Claim::CutOff {
                     node,
                     led: Some(node) == leader,
                 },
                 None => state_of_links(cluster),
             }),
-            Action::Call(ref operation @ ftqueue::Operation::Read(_)) => Some(Claim::OnlyReads {
+            Act::Call(ref operation @ ftqueue::Operation::Read(_)) => Some(Claim::OnlyReads {
                 operation: operation.clone(),
             }),
             _ => None,
         };
         let began = self.scene.began;
         match (&gesture.first, leader) {
-            (Action::FireTimer(_), _) => {
+            (Act::FireTimer(_), _) => {
                 self.scene.stirred.clone_from(&self.scene.gesture.nodes);
                 self.scene.held_until = began + self.timing.heartbeat;
             }
+            (Act::Message(..), _) => self.scene.held_until = began + self.timing.heartbeat,
             // A leader notices within two timeouts that no majority answers.
-            (Action::Set(Setting::Network { .. }), _) => {
+            (Act::Set(Setting::Network { .. }), _) => {
                 let timeout = longest_timeout(cluster, self.timing.election_max);
                 self.scene.held_until = began + timeout + timeout;
             }
-            (Action::Link { .. }, Some(leader)) if !self.needs_election() => {
+            (Act::Link { .. }, Some(leader)) if !self.needs_election() => {
                 let is_deserted = |node: &&Node| {
                     works(node) && cluster.is_cut(leader, node.id) && !self.scene.away.contains(&node.id)
                 };
@@ -209,8 +232,7 @@ impl Telling<'_> {
             }
             _ => {}
         }
-        // The actions were carried out a moment after the episode began. The recording has them only from then on.
-        let at = self.now.max(began);
+        let at = began;
         if let Some(claim) = claim {
             let term = self.scene.leader.map_or(cluster.term(), |(_, term)| term);
             self.tell_at(at, term, Rank::Turn, claim);
@@ -270,14 +292,7 @@ impl Telling<'_> {
 
     /// Tells a sentence about the present state, if there is a place for it.
     pub(super) fn tell(&mut self, rank: Rank, claim: Claim) {
-        // The clock of a node can be a little ahead of the page's.
-        let last = self.episode.sentences.iter().map(|sentence| sentence.at).max();
-        self.tell_at(
-            self.now.max(last.unwrap_or(self.scene.began)),
-            self.cluster.term(),
-            rank,
-            claim,
-        );
+        self.tell_at(self.now, self.cluster.term(), rank, claim);
     }
 
     /// Reports whether a sentence of this rank leaves enough places.
@@ -286,21 +301,18 @@ impl Telling<'_> {
         let has_winner = sentences.iter().any(|told| matches!(told.claim, Claim::Wins { .. }));
         let expected = [
             (Rank::Turn, !has_winner && self.needs_election()),
-            (Rank::Answer, self.calls.has_earlier(self.episode.number)),
+            (Rank::Answer, self.calls.has_earlier(self.scene.action)),
             (Rank::Last, true),
-            // Its result follows after the repair.
-            (Rank::Last, self.is_call_stranded()),
         ];
         let reserved = expected.iter().filter(|(other, is_due)| *is_due && *other > rank);
-        self.episode.places_taken() + reserved.count() < SENTENCES_MAX
+        self.episode.places_taken() + usize::from(has_winner) + reserved.count() < SENTENCES_MAX
     }
 
     fn tell_at(&mut self, at: Instant, term: Term, rank: Rank, claim: Claim) {
-        // A detail whose report came late would be out of order.
+        // A leader can send an entry before the story knows whose it is. That detail would be out of order.
         let is_late = rank == Rank::Detail && self.episode.sentences.last().is_some_and(|last| last.at > at);
         let wins = |claim: &Claim| matches!(claim, Claim::Wins { .. });
-        let wins_again = wins(&claim) && self.told(&wins) > 0;
-        if (claim.is_surprise() || wins_again || self.has_room(rank)) && !is_late {
+        if (claim.is_surprise() || wins(&claim) || rank == Rank::Last || self.has_room(rank)) && !is_late {
             self.episode.sentences.push(Sentence { at, term, claim });
         }
     }

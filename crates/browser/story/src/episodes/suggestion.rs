@@ -4,10 +4,11 @@ use ftqueue::{Operation, Write};
 use node::protocol::{AdminRequest, WORKERS_MAX};
 use raft_core::{NodeId, Standing};
 
-use super::action::{Action, Gesture};
+use super::gesture::Gesture;
 use super::scene::{cut_links, keeps_log};
 use crate::cluster::{Cluster, Node, RunState, Side};
 use crate::diagnosis::{is_starting, shortage, works};
+use crate::journal::Act;
 use crate::members::goals;
 
 /// How many pushes a crashed follower should miss.
@@ -154,22 +155,22 @@ pub(super) struct Tried {
 impl Tried {
     /// Notes a gesture that is about to be carried out. `leader` led before it.
     pub(super) fn note(&mut self, gesture: &Gesture, leader: Option<NodeId>, cluster: &Cluster) {
-        if let Action::Link { .. } = gesture.first {
+        if let Act::Link { .. } = gesture.first {
             self.called_beside.clear();
         }
-        let crashes_follower = matches!(gesture.first, Action::Crash(id) if leader.is_some_and(|leader| leader != id));
+        let crashes_follower = matches!(gesture.first, Act::Crash(id) if leader.is_some_and(|leader| leader != id));
         let missed = std::mem::replace(&mut self.missed, crashes_follower.then_some(0));
         let step = match &gesture.first {
-            Action::Call(Operation::Write(Write::Push { .. } | Write::PushAll { .. })) => Step::Push,
-            Action::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
-            Action::Crash(_) if leader.is_some_and(|leader| gesture.nodes.contains(&leader)) => Step::CrashLeader,
-            Action::Start(_) if self.has(Step::CrashLeader) => Step::Start,
-            Action::Link { .. } if leader.is_some() && gesture.isolated == leader => Step::Isolate,
-            Action::Link { .. } if gesture.isolated.is_some() && cluster.options.features.pre_vote => Step::KeepPeace,
-            Action::Link { .. } if gesture.isolated.is_some() => Step::Disturb,
-            Action::Wipe(_) => Step::Wipe,
-            Action::Admin(AdminRequest::TransferLeadership(_)) => Step::Transfer,
-            Action::Admin(request) => match goals(request) {
+            Act::Call(Operation::Write(Write::Push { .. } | Write::PushAll { .. })) => Step::Push,
+            Act::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
+            Act::Crash(_) if leader.is_some_and(|leader| gesture.nodes.contains(&leader)) => Step::CrashLeader,
+            Act::Start(_) if self.has(Step::CrashLeader) => Step::Start,
+            Act::Link { .. } if leader.is_some() && gesture.isolated == leader => Step::Isolate,
+            Act::Link { .. } if gesture.isolated.is_some() && cluster.options.features.pre_vote => Step::KeepPeace,
+            Act::Link { .. } if gesture.isolated.is_some() => Step::Disturb,
+            Act::Wipe(_) => Step::Wipe,
+            Act::Admin(AdminRequest::TransferLeadership(_)) => Step::Transfer,
+            Act::Admin(request) => match goals(request) {
                 [(_, Standing::Outside), ..] => Step::Remove,
                 _ => Step::Add,
             },
@@ -183,11 +184,9 @@ impl Tried {
         self.last = Some(step);
     }
 
-    /// Notes the state in which an episode has ended.
-    pub(super) fn note_outcome(&mut self, cluster: &Cluster) {
-        if shortage(cluster).is_some() && cluster.commit_index().0 > 0 {
-            self.all |= 1 << Step::LoseMajority as u16;
-        }
+    /// Notes that an episode has ended without a majority.
+    pub(super) fn note_lost_majority(&mut self) {
+        self.all |= 1 << Step::LoseMajority as u16;
     }
 
     /// Reports whether an episode has ended without a majority.

@@ -4,10 +4,12 @@ use std::fmt;
 
 use ftqueue::{Answer, Operation, QueueError, Read, Write};
 use node::client::Failure;
+use node::protocol::MessageAction;
 use raft_core::{NodeId, Standing};
 
-use super::claim::{Caller, Claim, Detour, Objection, Setting};
+use super::claim::{Caller, Claim, Detour, Objection};
 use crate::diagnosis::Shortage;
+use crate::journal::Setting;
 
 /// The most items or nodes that a sentence lists.
 pub(crate) const NAMED_MAX: usize = 3;
@@ -49,6 +51,18 @@ fn text(claim: &Claim) -> String {
         C::LeaderSplitOff { leader, count, all } => {
             format!("The network is cut. {leader} leads, but its side has only {count} of {all} nodes.")
         }
+        C::Altered { from, to, action } => match action {
+            MessageAction::Drop => format!("This message from {from} never reaches {to}."),
+            MessageAction::Hold => format!("This message from {from} to {to} waits until it is released."),
+            MessageAction::Release => format!("The message from {from} to {to} is on its way again."),
+            MessageAction::Duplicate => format!("This message from {from} reaches {to} twice."),
+            MessageAction::Deliver => format!("This message from {from} reaches {to} at once."),
+        },
+        C::Pending => "Its effect is still to come.".to_owned(),
+        C::Loses { nodes } => match &nodes[..] {
+            [node] => format!("{node} wanted to lead, too, but has lost."),
+            _ => format!("{} wanted to lead, too, but have lost.", named(nodes)),
+        },
         C::Set(setting) => new_values(*setting),
 
         C::TimesOut {
@@ -166,7 +180,6 @@ fn text(claim: &Claim) -> String {
             format!("{leader} reaches only {count} of {all} nodes. It cannot commit {what}.")
         }
         C::Redirects { node, leader } => format!("{node} does not lead. It sends you to {leader}."),
-        C::Retried { operation, tries } => format!("You have sent “{}” {tries} times.", name(operation)),
         C::Done {
             caller,
             write,
@@ -205,7 +218,6 @@ fn text(claim: &Claim) -> String {
                 Detour::Repeated if is_client => format!("The client resent {what}, but it counts once."),
                 Detour::Repeated => format!("You sent {what} again, but it counts once."),
                 Detour::InTime(_) => format!("Enough nodes had stored {what} just in time."),
-                Detour::Later => format!("Later, {what} is committed."),
             };
             let end = match answer {
                 Answer::Item(item) if is_client => format!("The client gets {item}."),
@@ -264,7 +276,7 @@ fn text(claim: &Claim) -> String {
         } => {
             let change = match standing {
                 Standing::Voter => format!("{node} is a voter."),
-                Standing::Learner => format!("{node} stays a learner."),
+                Standing::Learner => format!("{node} is a learner."),
                 Standing::Outside => format!("{node} has left the cluster."),
             };
             let count = format!("Decisions now need {needed} of {voters} voters.");
@@ -299,7 +311,7 @@ fn text(claim: &Claim) -> String {
         } => {
             let place = on_nodes(nodes.len());
             match &items[..] {
-                _ if *has_others => format!("Nothing is lost: queue {qid}, for example, is whole {place}."),
+                _ if *has_others => format!("Nothing is lost: queue {qid} is whole {place}."),
                 _ if *size > items.len() as u64 => format!("Nothing is lost: all {size} items are {place}."),
                 [item] => format!("Nothing is lost: {item} is {place}."),
                 _ => format!("Nothing is lost: {} are {place}.", listed(items)),
@@ -361,6 +373,10 @@ fn text(claim: &Claim) -> String {
 
 fn new_values(setting: Setting) -> String {
     match setting {
+        Setting::Rules { off: 0 } => "The nodes follow all rules of Raft again.".to_owned(),
+        Setting::Rules { off: 1 } => "The nodes now do without one rule of Raft.".to_owned(),
+        Setting::Rules { off } => format!("The nodes now do without {off} rules of Raft."),
+        Setting::Extensions => "The nodes use the new setting at once.".to_owned(),
         Setting::Network {
             delay_ms: (least, most),
             loss_percent,

@@ -5,7 +5,18 @@ use netem::Fate;
 use raft_core::{Event, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
-use super::{AdminRequest, Reply, RequestId};
+use super::{AdminRequest, Reply, Report, RequestId};
+
+impl Report {
+    /// Drops the events that the page does not use. It follows single requests, but not those of a busy node.
+    pub fn keep_shown_events(&mut self) {
+        const REQUESTS_MAX: usize = 16;
+        let is_of_client = |event: &NodeEvent| matches!(event, NodeEvent::Requested { .. } | NodeEvent::Replied { .. });
+        let is_calm = self.events.iter().filter(|(_, event)| is_of_client(event)).count() <= REQUESTS_MAX;
+        self.events
+            .retain(|(_, event)| event.is_shown_live() || (is_calm && is_of_client(event)));
+    }
+}
 
 impl NodeEvent {
     /// Reports whether this event is routine. Activity logs omit such events.

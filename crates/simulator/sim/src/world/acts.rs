@@ -11,6 +11,7 @@ use trace::{Alteration, Faults, RunEventKind, SimulatedFault, UserAction};
 
 use super::{FAULTS_BY_HAND_FROM, World};
 use crate::check::Violation;
+use crate::clients::Order;
 use crate::disk::{SimulatedDisk, UnflushedTail};
 
 impl World<'_> {
@@ -25,6 +26,14 @@ impl World<'_> {
     /// # Errors
     /// A checker found a violation.
     pub fn act(&mut self, act: &UserAction) -> Result<(), Violation> {
+        self.act_with_ticket(act, None)
+    }
+
+    /// Does the same. If the action is a call, [`World::ticket_of`] later returns this number for the client that begins it.
+    ///
+    /// # Errors
+    /// A checker found a violation.
+    pub fn act_with_ticket(&mut self, act: &UserAction, ticket: Option<usize>) -> Result<(), Violation> {
         self.due.is_stale = true;
         match act.clone() {
             UserAction::Crash(id) => {
@@ -71,15 +80,27 @@ impl World<'_> {
             UserAction::FireTimer(id) => self.input_to(id, NodeInput::FireTimer),
             UserAction::Submit(operation) => {
                 if let Some(client) = self.idlest_client() {
-                    self.submit(client, operation);
+                    self.order(
+                        client,
+                        Order {
+                            operation,
+                            label: None,
+                            ticket,
+                        },
+                    );
                 }
                 Ok(())
             }
-            UserAction::Simulate(fault) => self.simulate(&fault),
+            UserAction::Simulate(fault) => self.simulate(&fault, ticket),
         }
     }
 
-    fn simulate(&mut self, fault: &SimulatedFault) -> Result<(), Violation> {
+    fn simulate(&mut self, fault: &SimulatedFault, ticket: Option<usize>) -> Result<(), Violation> {
+        let order = |operation: &ftqueue::Operation, label| Order {
+            operation: operation.clone(),
+            label,
+            ticket,
+        };
         match *fault {
             SimulatedFault::Alter(alteration) => return self.alter(alteration),
             SimulatedFault::SlowDisk(id, takes) => {
@@ -98,7 +119,8 @@ impl World<'_> {
                     self.client_works(client);
                 }
             }
-            SimulatedFault::SubmitBeside(id, ref operation) => self.submit_beside(id, operation.clone()),
+            SimulatedFault::SubmitBeside(id, ref operation) => self.submit_beside(id, order(operation, None), false),
+            SimulatedFault::Call(id, label, ref operation) => self.submit_beside(id, order(operation, label), true),
             SimulatedFault::Confine(client, _, id) => {
                 let mut callers = self.callers.iter_mut().filter(|caller| !caller.is_idle());
                 if let Some(caller) = callers.find(|caller| caller.number == client) {
@@ -113,7 +135,7 @@ impl World<'_> {
                 // A client ignores a leader of an earlier term than it knows.
                 let term = self.nodes().map(|node| node.view().term).max().unwrap_or_default();
                 self.callers[usize::from(client)].client.leading(self.now, id, term);
-                self.submit(client, operation.clone());
+                self.order(client, order(operation, None));
             }
         }
         Ok(())
@@ -133,6 +155,7 @@ impl World<'_> {
             | SimulatedFault::GiveUp
             | SimulatedFault::SubmitTo(..)
             | SimulatedFault::SubmitBeside(..)
+            | SimulatedFault::Call(..)
             | SimulatedFault::Confine(..) => {}
         }
     }

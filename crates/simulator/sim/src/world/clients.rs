@@ -1,12 +1,13 @@
 //! Runs the clients, and describes the cluster in texts.
 
-use ftqueue::{Operation, QueueId, Sequence, SessionId};
+use ftqueue::{QueueId, Sequence, SessionId};
 use node::client::number_of;
 use node::protocol::RequestId;
 use raft_core::{Duration, Instant, NodeId, Role};
 use rand::Rng;
 
 use super::{Event, NodeSlot, World};
+use crate::clients::Order;
 
 /// The longest delay of a message between a client and a node, in microseconds.
 const CLIENT_DELAY_US_MAX: u64 = 2_000;
@@ -31,13 +32,15 @@ impl World<'_> {
     }
 
     /// Gives an operation to a client that reaches only the side of a node. The operations of one side keep their order.
-    pub(super) fn submit_beside(&mut self, id: NodeId, operation: Operation) {
+    pub(super) fn submit_beside(&mut self, id: NodeId, order: Order, knows_leader: bool) {
         let side = self.side_of(id);
         let mut callers = self.callers.iter();
         let there = callers.position(|caller| caller.beside.is_some_and(|other| side.contains(&other)));
         let client = there.map(|position| position as u16).or(self.idlest_client());
         if let Some(client) = client.filter(|_| !side.is_empty()) {
             let free = self.free_session(&side).filter(|_| side.len() < self.slots.len());
+            let leads = |node: &&node::Node| knows_leader && node.view().id == id && node.view().role == Role::Leader;
+            let led = self.nodes().find(leads).map(|node| node.view().term);
             let caller = &mut self.callers[usize::from(client)];
             // A leader behind a cut can open no session, so the client continues one from before the branch.
             if let Some((session, next)) = free.filter(|_| caller.is_idle() && caller.session.is_none()) {
@@ -46,8 +49,20 @@ impl World<'_> {
             }
             caller.beside = Some(id);
             caller.confine(&side);
-            self.submit(client, operation);
+            if let Some(term) = led.filter(|_| caller.is_idle()) {
+                caller.client.leading(self.now, id, term);
+            }
+            self.order(client, order);
         }
+    }
+
+    /// Returns the ticket of the call that a client has begun at an instant: see [`World::act_with_ticket`].
+    pub fn ticket_of(&self, client: u16, at: Instant) -> Option<usize> {
+        let begun = &self.callers.iter().find(|caller| caller.number == client)?.begun;
+        begun
+            .binary_search_by_key(&at, |(then, _)| *then)
+            .ok()
+            .map(|position| begun[position].1)
     }
 
     /// Returns the latest session that no client of this world has, with the number of its next write.

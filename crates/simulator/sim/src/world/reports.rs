@@ -120,9 +120,16 @@ impl World<'_> {
         let mut fates = self.fates.drain(..);
         for (at, event) in &mut self.node_events {
             if let NodeEvent::Sent { fate, .. } = event
-                && let Fate::Arrives { again_at_us, .. } = *fate
+                && let Fate::Arrives {
+                    at_us: due_us,
+                    again_at_us,
+                } = *fate
             {
                 *fate = fates.next().unwrap_or(Fate::Lost);
+                // The node's own link can delay it, too.
+                if let Fate::Arrives { at_us, .. } = fate {
+                    *at_us = due_us.max(*at_us);
+                }
                 // A message that the node's own link duplicated was sent twice.
                 again_at_us.and_then(|_| fates.next());
             }

@@ -9,6 +9,7 @@ use node::protocol::{Remedy, ToNode};
 use page_protocol::{ConfirmableAction, Request, ToRecorder};
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Options};
 use story::cluster::Node;
+use story::journal::{Act, Author};
 use trace::UserAction;
 
 use super::App;
@@ -48,10 +49,25 @@ impl App {
         if is_in_branch {
             return self.send_to_recorder(&ToRecorder::Act(act));
         }
-        self.tell_action(&act);
+        // The others are noted where they are carried out.
+        let is_noted_here = !matches!(
+            act,
+            UserAction::Crash(_) | UserAction::Start(_) | UserAction::Submit(_) | UserAction::Simulate(_)
+        );
+        if let Some(act) = Act::of(&act).filter(|_| is_noted_here) {
+            // As with the other settings, only the stage tells these.
+            self.note_act(
+                if matches!(act, Act::Set(_)) && !self.shows_you() {
+                    Author::Page
+                } else {
+                    Author::Person
+                },
+                act,
+            );
+        }
         match act {
-            UserAction::Crash(id) => self.report(self.crash(id)),
-            UserAction::Start(id) => self.report(self.start(id)),
+            UserAction::Crash(id) => self.report(self.crash(id, Author::Person)),
+            UserAction::Start(id) => self.report(self.start(id, Author::Person)),
             UserAction::Wipe(id) => self.wipe(id),
             UserAction::Recover => self.request(Request::Ask(ConfirmableAction::Recover)),
             UserAction::SetPaused(id, paused) => self.set_paused(id, paused),
@@ -102,9 +118,10 @@ impl App {
     }
 
     /// Starts a node that is down.
-    pub(crate) fn start(&self, id: NodeId) -> Result<(), String> {
+    pub(crate) fn start(&self, id: NodeId, author: Author) -> Result<(), String> {
         self.check_no_rollback()?;
         let boot = self.fleet.borrow_mut().start(id)?;
+        self.note_act(author, Act::Start(id));
         self.live.borrow_mut().starting(id, boot);
         self.touch();
         Ok(())
@@ -112,20 +129,21 @@ impl App {
 
     /// Starts a node. The promise resolves when it has read its disk, and is rejected if it cannot take part.
     pub(crate) fn start_and_wait(&self, id: NodeId) -> Promise {
-        match self.start(id) {
+        match self.start(id, Author::Script) {
             Ok(()) => self.fleet.borrow_mut().booted(id),
             Err(why) => Promise::reject(&js_sys::Error::new(&why)),
         }
     }
 
     /// Crashes a node: its Worker ends at once, and everything that was not flushed is lost.
-    pub(crate) fn crash(&self, id: NodeId) -> Result<(), String> {
+    pub(crate) fn crash(&self, id: NodeId, author: Author) -> Result<(), String> {
         if !self.members().contains(&id) {
             return Err(no_such_node(id, self.members().len()));
         }
         if !self.fleet.borrow_mut().terminate(id) {
             return Err(format!("{id} is not running; restart it first"));
         }
+        self.note_act(author, Act::Crash(id));
         self.mark_crashed(id, None);
         Ok(())
     }
@@ -136,6 +154,7 @@ impl App {
             return;
         }
         self.fleet.borrow_mut().terminate(id);
+        self.note_act(Author::Script, Act::Crash(id));
         let advice = match remedy {
             Remedy::Restart if why.is_empty() => {
                 "The server of this page may have stopped. Start ftq again, or check the connection. Then press the node."
@@ -184,7 +203,6 @@ impl App {
             let mut live = self.live.borrow_mut();
             live.stopped(id, now, failure);
         }
-        self.end_lane(id, now);
         let boot = self.fleet.borrow().boot_number(id);
         let segments = self.fleet.borrow().segments_posted(id);
         if segments > 0 {
@@ -339,8 +357,8 @@ impl App {
 
     /// Crashes a node and deletes its log. Its next boot has the option that marks a wiped disk.
     fn wipe(self: &Rc<Self>, id: NodeId) {
-        if self.fleet.borrow().is_running(id) {
-            self.report(self.crash(id));
+        if self.fleet.borrow_mut().terminate(id) {
+            self.mark_crashed(id, None);
         }
         if let Err(why) = self.check_no_rollback() {
             return self.notify(why);
@@ -425,12 +443,11 @@ impl App {
         stored_settings::store(&settings, &self.slot.settings_key());
         if settings.timing() != before.timing() {
             self.fleet.borrow().broadcast(&ToNode::SetTiming(settings.timing()));
-            // The story compares the delays with the timers.
-            self.tell_reports();
         }
         if settings.link() != before.link() {
             self.fleet.borrow_mut().set_links(settings.link());
         }
+        self.tell_reports();
         if settings.rate != before.rate {
             self.end_slow_motion();
             self.run_unless_awaiting();

@@ -12,6 +12,7 @@ use node::protocol::{AdminRequest, Reply, RequestId, ToNode, WORKERS_MAX};
 use page_protocol::ToRecorder;
 use raft_core::{Change, EmptyDisk, NodeId, Standing};
 use story::cluster::Node;
+use story::journal::{Act, Author};
 use story::members::{free_number, goals, is_fulfilled, is_safely_out, progress, withdrawal};
 use trace::UserAction;
 
@@ -148,7 +149,7 @@ impl App {
                 .node(id)
                 .is_some_and(|node| node.is_removed() && !node.runs())
             {
-                self.start(id)?;
+                self.start(id, Author::Page)?;
             }
             self.changes.retired.borrow_mut().retain(|retired| *retired != id);
         }
@@ -170,6 +171,7 @@ impl App {
         self.check_no_rollback()?;
         let (promise, deferred) = Deferred::new();
         let waiter = Rc::new(Cell::new(Some(deferred)));
+        self.note_act(Author::Script, Act::Admin(request.clone()));
         self.administer(request, Rc::clone(&waiter))?;
         browser::after(PATIENCE_MS, move || {
             if let Some(script) = waiter.take() {
@@ -296,6 +298,7 @@ impl App {
         self.set_node_count(id.0.into());
         self.live.borrow_mut().set(id, |node| node.empty_disk = empty_disk);
         for (from, to) in cut {
+            self.note_act(Author::Page, Act::Link { from, to, cut: true });
             self.set_cut(from, to, true);
         }
     }
@@ -313,7 +316,7 @@ impl App {
         for id in (known + 1..=last.min(WORKERS_MAX as u8)).map(NodeId) {
             self.add_node(id, EmptyDisk::Wiped);
             if self.signals.settings.with_untracked(|settings| settings.start_all) {
-                self.report(self.start(id));
+                self.report(self.start(id, Author::Page));
             }
         }
     }
@@ -327,11 +330,12 @@ impl App {
                 self.changes.retired.borrow_mut().retain(|retired| *retired != id);
                 // A request that was cancelled can still take effect.
                 if !is(&Node::runs) {
-                    self.report(self.start(id));
+                    self.report(self.start(id, Author::Page));
                 }
             } else if !was_retired && !self.changes.names(id) && is(&|node| is_safely_out(&self.live.borrow(), node)) {
                 self.changes.retired.borrow_mut().push(id);
                 if self.fleet.borrow_mut().terminate(id) {
+                    self.note_act(Author::Page, Act::Crash(id));
                     self.mark_stopped(id, self.now(), None);
                 }
                 self.end_fault(self.now(), crash_key(id));

@@ -13,6 +13,7 @@ use crate::control::browser::announcer;
 use crate::control::browser::{self, wall_ms};
 use crate::control::nodes::fleet::{self, FromWorker};
 use crate::state::settings::lateness::TooBusy;
+use crate::state::stage::live_story::Input;
 
 impl App {
     /// Handles a message from a Worker, or its end. Ignores earlier boots.
@@ -29,9 +30,7 @@ impl App {
                 self.clock.borrow_mut().witness(wall_ms(), batch.sent_at);
                 if batch.messages.is_empty() {
                     self.fleet.borrow().note_reported(id, batch.sent_at);
-                    if self.you.waits_at_cut.get() {
-                        self.narration.story.borrow_mut().note_carried_out(batch.sent_at);
-                    }
+                    self.note(self.now(), Input::Reported(id, batch.sent_at));
                 }
                 let answers = |message: &FromNode| matches!(message, FromNode::Reply { .. } | FromNode::Leading { .. });
                 let serves = batch.messages.iter().any(answers);
@@ -64,6 +63,7 @@ impl App {
                 let boot = counted.unwrap_or(boot);
                 self.fleet.borrow_mut().set_boot_number(id, boot);
                 self.live.borrow_mut().set_boot_number(id, boot);
+                self.note(self.now(), Input::Booting(id));
                 let mut booting = self.boot_message(id);
                 booting.ahead_ms_least = of_worker_ms - booting.clock.wall_ms;
                 booting.resume = self.take_resume(id);
@@ -208,7 +208,8 @@ impl App {
             }
         }
         let now = report.now;
-        if self.store_report(id, report) {
+        self.note(self.now(), Input::Report(id, Box::new(report.clone())));
+        if self.live.borrow_mut().report(id, report) {
             self.touch();
         }
         self.warn_of_slow_disks(now);

@@ -2,48 +2,37 @@
 
 use std::rc::Rc;
 
-use ftqueue::{Answer, Operation, QueueError, Read, Write};
+use ftqueue::{Answer, Label, Operation, QueueError, Read, Write};
 use node::client::Failure;
 use node::command_line;
 use node::protocol::ToNode;
-use page_protocol::ToRecorder;
 use raft_core::Instant;
+use story::journal::{Act, Action, ActionId, Author, QueueName};
 use trace::{SimulatedFault, UserAction};
 
 use super::{App, app};
 use crate::control::browser::{self, wall_ms};
-use crate::control::nodes::clients::{Errand, SubmitResult};
+use crate::control::nodes::clients::{SubmitResult, ToldCall};
 use crate::state::queue::results::ResultOutcome;
+use crate::state::stage::live_story::Input;
 
 /// Who enters a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Caller {
     /// A person. The story tells the operation, and slow motion shows it. On the stage, it reaches only their side of a cut.
     Person,
-    /// A person, by *Push* or *Pop*. Such operations also take effect in the order of the clicks.
-    Button,
+    /// A person, by *Push* or *Pop*. Such operations also take effect in the order of the clicks. With a label, the
+    /// operation is for that queue, which may not exist yet.
+    Button(Option<Label>),
     /// A script, or a list of commands. It gets no slow motion.
     Script,
-}
-
-/// A call of a person on the live cluster.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Entered {
-    episode: u32,
-    /// Its number among the results.
-    number: u64,
 }
 
 impl App {
     /// Runs a command. Its line appears among the results at once, and its result follows; `then` receives it too.
     ///
     /// While the past is shown, the operation runs in a branch.
-    pub(crate) fn enter(
-        self: &Rc<Self>,
-        line: &str,
-        caller: Caller,
-        then: impl FnOnce(ResultOutcome) + 'static,
-    ) -> Option<Entered> {
+    pub(crate) fn enter(self: &Rc<Self>, line: &str, caller: Caller, then: impl FnOnce(ResultOutcome) + 'static) {
         self.leave_replay();
         let line = line.trim().to_owned();
         let number = self.results.borrow_mut().start(&line);
@@ -53,12 +42,30 @@ impl App {
             app.results.borrow_mut().finish(number, outcome.clone());
             then(outcome);
         };
+        let label = if let Caller::Button(label) = caller {
+            label
+        } else {
+            None
+        };
+        let beside = (caller != Caller::Script && self.shows_you()).then(|| self.your_node());
+        let action_of = |operation: &Operation| Action {
+            beside,
+            label,
+            ..Action::new(ActionId(0), Author::Person, Act::Call(operation.clone()))
+        };
         match command_line::parse(&line) {
             Ok(operation) if self.shows_past() => {
-                self.act(if caller != Caller::Script && self.shows_you() {
-                    UserAction::Simulate(SimulatedFault::SubmitBeside(self.your_node(), operation))
-                } else {
-                    UserAction::Submit(operation)
+                // The next click can come before the story of the branch.
+                action_of(&operation)
+                    .queue()
+                    .into_iter()
+                    .for_each(|name| self.choose_queue(name));
+                if let (None, Some(label)) = (beside, label) {
+                    self.act(UserAction::Submit(Operation::Write(Write::CreateQueue { label })));
+                }
+                self.act(match beside {
+                    Some(id) => UserAction::Simulate(SimulatedFault::Call(id, label, operation)),
+                    None => UserAction::Submit(operation),
                 });
                 finish(ResultOutcome::immediate(
                     true,
@@ -66,61 +73,51 @@ impl App {
                 ));
             }
             Ok(operation) => {
-                let episode = (caller != Caller::Script).then(|| self.tell_call(&operation));
-                let errand = episode.and_then(|episode| self.errand(episode, &operation));
+                let told = (caller != Caller::Script).then(|| ToldCall {
+                    id: self.note_action(action_of(&operation)),
+                    beside,
+                    label,
+                    keeps_order: caller != Caller::Person,
+                });
                 self.leave_cut();
-                let turn = episode.filter(|_| caller == Caller::Button);
-                self.send_operation(operation, turn, errand, move |returned| {
+                self.send_operation(operation, told, move |returned| {
                     let (app, mut outcome) = (super::app(), outcome_of(&returned));
                     if let Err(Failure::Queue(error)) = &returned.done.result {
                         outcome.text = app.explain(&returned.done.operation, error).unwrap_or(outcome.text);
                     }
-                    if let Some(episode) = episode {
-                        app.tell_result(episode, &returned.done.result);
+                    match (&returned.done.operation, &returned.done.result) {
+                        (operation, Ok(_)) if label.is_some() => {
+                            app.results.borrow_mut().amend(number, &operation.to_string())
+                        }
+                        (Operation::Read(_), Ok(Answer::Qid(qid))) if told.is_some() => {
+                            app.choose_queue(QueueName::Id(*qid))
+                        }
+                        _ => {}
                     }
                     finish(outcome);
                 });
-                return episode.map(|episode| Entered { episode, number });
             }
             Err(why) => finish(ResultOutcome::immediate(false, why)),
         }
-        None
-    }
-
-    /// Replaces the command of a call, if it still waits in line.
-    pub(crate) fn amend(&self, Entered { episode, number }: Entered, line: &str) {
-        let Ok(operation) = command_line::parse(line) else {
-            return;
-        };
-        let Some(old) = self.clients.borrow_mut().amend(episode, &operation) else {
-            return;
-        };
-        self.results.borrow_mut().amend(number, line);
-        self.narration.story.borrow_mut().amend_call(episode, &operation);
-        self.send_to_recorder(&ToRecorder::Amended(old, operation));
     }
 
     /// Submits an operation to the live cluster, at its own speed. `then` receives the result.
     pub(crate) fn submit(self: &Rc<Self>, operation: Operation, then: impl FnOnce(SubmitResult) + 'static) {
         self.run_freely();
-        self.send_operation(operation, None, None, then);
+        self.send_operation(operation, None, then);
     }
 
     fn send_operation(
         self: &Rc<Self>,
         operation: Operation,
-        turn: Option<u32>,
-        errand: Option<Errand>,
+        told: Option<ToldCall>,
         then: impl FnOnce(SubmitResult) + 'static,
     ) {
         if matches!(operation, Operation::Write(Write::Push { .. } | Write::PushAll { .. })) {
             self.request_persistent_storage();
         }
         let now = self.now();
-        let refused = self
-            .clients
-            .borrow_mut()
-            .submit(now, operation, turn, errand, Box::new(then));
+        let refused = self.clients.borrow_mut().submit(now, operation, told, Box::new(then));
         if let Some((answer, returned)) = refused {
             return answer(returned);
         }
@@ -161,6 +158,9 @@ impl App {
 
     /// Gives up all operations without an answer. Those that were sent may have been applied, or may still be.
     pub(crate) fn give_up(&self) {
+        if self.clients.borrow().has_told_call() {
+            self.note_act(Author::Person, Act::GiveUp);
+        }
         let now = self.now();
         let cancelled = self.clients.borrow_mut().cancel(now);
         let events = self.clients.borrow_mut().take_events();
@@ -192,7 +192,9 @@ impl App {
         let now = self.now();
         let mut work = self.clients.borrow_mut().poll(now);
         self.record_client_events(work.events);
-        self.note_exchanges(now, work.exchanges);
+        work.records
+            .into_iter()
+            .for_each(|record| self.note(now, Input::Record(record)));
         if !work.requests.is_empty() {
             self.pace_request(now);
         }

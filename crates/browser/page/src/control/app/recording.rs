@@ -2,10 +2,12 @@
 
 use js_sys::Promise;
 use leptos::prelude::*;
+use node::protocol::ToNode;
 use page_protocol::{FromRecorder, LearnReport, Question, Request, Seen, ToRecorder};
 use raft_core::{Instant, NodeId};
 use std::rc::Rc;
 use story::cluster::Cluster;
+use story::journal::{Act, Author};
 use trace::ClientEvent;
 use wasm_bindgen::prelude::*;
 use web_sys::MessagePort;
@@ -24,6 +26,8 @@ use crate::state::notices::Notice;
 const COLLECTED_MS: i32 = 20;
 /// How long questions wait for the recorder to start, in wall milliseconds.
 const START_MS_MAX: i32 = 30_000;
+/// How the notice about an earlier link begins. It must not stand beside the run of the next one.
+const REFUSED_LINK: &str = "The link cannot be opened";
 /// The notice when the recorder has failed.
 const STOPPED: &str = "The recorder has stopped. The cluster keeps running. Reload the page to record it again.";
 
@@ -226,7 +230,16 @@ impl App {
                 learning::learning().is_opening.set(false);
                 self.show_notice(Notice::with_reload(text));
             }
-            FromRecorder::Tell(node, message) => self.fleet.borrow().send(node, message),
+            FromRecorder::Tell(node, message) => {
+                match message {
+                    ToNode::FireTimer => self.note_act(Author::Person, Act::FireTimer(node)),
+                    ToNode::AlterMessage { message, action } => {
+                        self.note_act(Author::Person, Act::Message(message, node, action))
+                    }
+                    _ => {}
+                }
+                self.fleet.borrow().send(node, message);
+            }
             FromRecorder::Stop { to } => self.stop_for_rollback(to),
             FromRecorder::Resume {
                 at,
@@ -297,6 +310,9 @@ impl App {
         if !other.is_in_address() {
             self.set_layout(wanted);
         }
+        self.signals
+            .notices
+            .update(|notices| notices.retain(|it| !it.text.starts_with(REFUSED_LINK)));
         self.open_run(&ToRecorder::OpenLink(link));
         self.await_link(kind);
     }

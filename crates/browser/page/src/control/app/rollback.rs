@@ -12,10 +12,12 @@ use node::protocol::{Resume, ToNode};
 use node::{Epoch, codec};
 use page_protocol::{Resumed, ToRecorder};
 use raft_core::{Instant, NodeId};
+use story::journal::{Act, Author};
 
 use super::App;
 use crate::control::browser;
 use crate::control::browser::site_storage::Store;
+use crate::state::stage::live_story::Input;
 
 /// The state of a rollback in progress.
 #[derive(Default)]
@@ -75,7 +77,7 @@ impl App {
         self.record_client_events(work.events);
         self.recorder.borrow_mut().send_client_events();
         for id in ran {
-            self.report(self.crash(id));
+            self.report(self.crash(id, Author::Page));
         }
         let boots = self.fleet.borrow().boots();
         self.send_to_recorder(&ToRecorder::Stopped { boots });
@@ -93,8 +95,9 @@ impl App {
         self.rollback.resumes.borrow_mut().clear();
         self.rollback.awaited.borrow_mut().clear();
         self.slot.epoch.set(epoch);
-        self.roll_story_back(at, self.rollback.is_recovery.get());
+        self.run_freely();
         self.set_time(at);
+        self.note(at, Input::Resumed(self.rollback.is_recovery.get()));
         self.set_node_count(nodes.len());
         // The last reports belong to undone history.
         for id in self.members() {
@@ -111,7 +114,11 @@ impl App {
                     .borrow_mut()
                     .set(node.id, |known| known.empty_disk = node.options.empty_disk);
                 for &to in &members {
-                    self.fleet.borrow_mut().set_cut(node.id, to, node.cut.contains(&to));
+                    let (from, cut) = (node.id, node.cut.contains(&to));
+                    if cut || self.live.borrow().is_cut(from, to) {
+                        self.note_act(Author::Page, Act::Link { from, to, cut });
+                    }
+                    self.fleet.borrow_mut().set_cut(from, to, cut);
                 }
                 self.live.borrow_mut().set(node.id, |node| node.isolated = false);
                 self.links_changed(node.id);
@@ -126,8 +133,9 @@ impl App {
             }
             if runs {
                 self.rollback.awaited.borrow_mut().push(id);
-                self.report(self.start(id));
+                self.report(self.start(id, Author::Page));
                 if paused {
+                    self.note_act(Author::Page, Act::SetPaused(id, true));
                     self.fleet.borrow().send(id, ToNode::SetPaused(true));
                     self.live.borrow_mut().set(id, |node| node.paused = true);
                 }
@@ -142,7 +150,7 @@ impl App {
     pub(crate) fn cancel_rollback(&self, why: String) {
         self.notify(why);
         for id in self.rollback.ran.take().unwrap_or_default() {
-            self.report(self.start(id));
+            self.report(self.start(id, Author::Page));
         }
         self.serve_clients();
         self.touch();
@@ -210,7 +218,7 @@ impl App {
         for id in self.members() {
             let name = id.0.to_string();
             if !down.split(' ').any(|it| it == name) && !self.fleet.borrow().is_running(id) {
-                self.report(self.start(id));
+                self.report(self.start(id, Author::Page));
             }
         }
     }

@@ -13,6 +13,7 @@ use node::protocol::{Remedy, Storage};
 use page_protocol::{Question, Request, ToRecorder};
 use raft_core::NodeId;
 use story::cluster::Node;
+use story::journal::Author;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 
@@ -100,7 +101,7 @@ impl App {
                 if app.fleet.borrow_mut().terminate(id) {
                     let at = app.now();
                     app.send_to_recorder(&ToRecorder::Ended { node: id, boot, at });
-                    app.report(app.start(id));
+                    app.report(app.start(id, Author::Page));
                 }
             }
         });
@@ -148,7 +149,7 @@ impl App {
         (self.recorder.borrow_mut()).stop("the cluster is being deleted");
         for id in self.members() {
             // A node that is down has no Worker to end.
-            let _ = self.crash(id);
+            let _ = self.crash(id, Author::Page);
         }
         browser::spawn(async move {
             match cluster_slot::delete(&root).await {

@@ -6,12 +6,11 @@
 
 use std::collections::VecDeque;
 
-use ftqueue::Operation;
+use ftqueue::{Label, Operation, QueueError, Sequence, SessionId, Write};
 use node::client::{Client, Failure, OperationResult};
 use node::protocol::{Reply, Request, RequestId};
 use raft_core::{Duration, Instant, NodeId, Term};
-use story::call_name;
-use story::client_talks::Exchange;
+use story::journal::{ActionId, Record};
 use trace::ClientEvent;
 
 use crate::control::browser;
@@ -38,44 +37,53 @@ pub(crate) struct Clients {
     returned_wall_ms: f64,
     /// What clients did since the last report to the recorder.
     events: Vec<(Instant, u16, ClientEvent)>,
-    /// The messages of a person's calls since the last poll.
-    exchanges: Vec<(Errand, NodeId, Exchange)>,
+    /// The same for the journal.
+    records: Vec<Record>,
 }
 
-/// What a call of a person on the stage has beside its operation.
+/// What the call of a person has beside its operation.
 #[derive(Clone, Copy)]
-pub(crate) struct Errand {
-    /// The episode of the story that it began.
-    pub(crate) episode: u32,
+pub(crate) struct ToldCall {
+    /// Its action in the journal.
+    pub(crate) id: ActionId,
     /// The call reaches only the side of this node.
-    pub(crate) beside: NodeId,
+    pub(crate) beside: Option<NodeId>,
+    /// The label of its queue, until the id is known. The client first creates the queue, and the answer is the id.
+    pub(crate) label: Option<Label>,
+    /// Whether it waits for the earlier such calls on its side, so that they take effect in order.
+    pub(crate) keeps_order: bool,
 }
 
 /// A client and its current operation.
 struct ClientSlot {
     client: Client,
     job: Option<Job>,
-    /// Its last request.
-    asked: Option<(NodeId, RequestId)>,
+    /// The session and the number of its last write.
+    key: Option<(SessionId, Sequence)>,
     /// Whether its last write was answered, so that its next one needs no new session.
     has_session: bool,
 }
 
 struct Job {
     operation: Operation,
-    /// Its episode, if it waits for the earlier jobs with a turn on its side, so that they take effect in order.
-    turn: Option<u32>,
-    /// Without one, it reaches all nodes.
-    errand: Option<Errand>,
+    told: Option<ToldCall>,
     submitted: Instant,
     submitted_wall_ms: f64,
     answer: Answer,
 }
 
 impl Job {
+    fn keeps_order(&self) -> bool {
+        self.told.is_some_and(|told| told.keeps_order)
+    }
+
+    fn label(&self) -> Option<Label> {
+        self.told?.label
+    }
+
     /// Returns the nodes that it reaches, unless these are all.
     fn side<'a>(&self, sides: &'a [Vec<NodeId>]) -> Option<&'a Vec<NodeId>> {
-        let beside = self.errand?.beside;
+        let beside = self.told?.beside?;
         sides.iter().find(|side| side.contains(&beside))
     }
 
@@ -123,8 +131,8 @@ pub(crate) struct Work {
     pub(crate) answers: Vec<(Answer, SubmitResult)>,
     /// What clients did, for the recorder.
     pub(crate) events: Vec<(Instant, u16, ClientEvent)>,
-    /// The messages of a person's calls, each with its node.
-    pub(crate) exchanges: Vec<(Errand, NodeId, Exchange)>,
+    /// What has become of the calls of a person, for the journal.
+    pub(crate) records: Vec<Record>,
 }
 
 impl Clients {
@@ -139,7 +147,7 @@ impl Clients {
             waiting: VecDeque::new(),
             returned_wall_ms: 0.0,
             events: Vec::new(),
-            exchanges: Vec::new(),
+            records: Vec::new(),
         }
     }
 
@@ -150,11 +158,23 @@ impl Clients {
 
     /// Returns the number of operations without a result that were submitted before this wall time.
     pub(crate) fn waiting_since(&self, wall_ms: f64) -> usize {
-        let jobs = self
-            .waiting
+        self.jobs().filter(|job| job.submitted_wall_ms < wall_ms).count()
+    }
+
+    fn jobs(&self) -> impl Iterator<Item = &Job> {
+        self.waiting
             .iter()
-            .chain(self.slots.iter().filter_map(|slot| slot.job.as_ref()));
-        jobs.filter(|job| job.submitted_wall_ms < wall_ms).count()
+            .chain(self.slots.iter().filter_map(|slot| slot.job.as_ref()))
+    }
+
+    /// Reports whether a call of a person has no result yet.
+    pub(crate) fn has_told_call(&self) -> bool {
+        self.jobs().any(|job| job.told.is_some())
+    }
+
+    /// Reports whether a call of a script or of the load has none.
+    pub(crate) fn has_untold_call(&self) -> bool {
+        self.jobs().any(|job| job.told.is_none())
     }
 
     /// Reports whether no operation is waiting or in progress.
@@ -162,15 +182,16 @@ impl Clients {
         self.waiting.is_empty() && self.slots.iter().all(|slot| slot.job.is_none())
     }
 
-    /// Reports whether an operation waits for its turn, and no cut may be the reason.
+    /// Reports whether an operation waits for its turn or for its queue, and no cut may be the reason.
     pub(crate) fn has_one_in_line(&self) -> bool {
-        self.sides.is_empty() && self.waiting.iter().any(|job| self.must_wait(job))
+        self.sides.is_empty()
+            && (self.waiting.iter().any(|job| self.must_wait(job)) || self.jobs().any(|job| job.label().is_some()))
     }
 
     fn must_wait(&self, job: &Job) -> bool {
         let mut running = self.slots.iter().filter_map(|slot| slot.job.as_ref());
-        job.turn.is_some()
-            && running.any(|other| other.turn.is_some() && other.side(&self.sides) == job.side(&self.sides))
+        job.keeps_order()
+            && running.any(|other| other.keeps_order() && other.side(&self.sides) == job.side(&self.sides))
     }
 
     /// Reports whether the next write needs no new session. A leader without a majority cannot open one.
@@ -179,43 +200,30 @@ impl Clients {
         free.is_some_and(|slot| slot.has_session)
     }
 
-    /// Adds an operation. It starts as soon as a client is free; with a `turn`, only when the earlier operations
-    /// with one have ended. If too many are waiting already, returns the answer that the caller must deliver at once.
+    /// Adds an operation. It starts as soon as a client is free; one that keeps its order, only when the earlier
+    /// such ones have ended. If too many are waiting already, returns the answer that the caller must deliver at once.
     pub(crate) fn submit(
         &mut self,
         now: Instant,
         operation: Operation,
-        turn: Option<u32>,
-        errand: Option<Errand>,
+        told: Option<ToldCall>,
         answer: Answer,
     ) -> Option<(Answer, SubmitResult)> {
         let job = Job {
             operation,
-            turn,
-            errand,
+            told,
             submitted: now,
             submitted_wall_ms: browser::wall_ms(),
             answer,
         };
         let in_line = self.waiting.len();
-        if in_line < WAITING_MAX {
+        if in_line < WAITING_MAX || told.is_some() {
             self.waiting.push_back(job);
             return None;
         }
         let (answer, mut returned) = job.cancelled(now);
         returned.overloaded = Some(in_line);
         Some((answer, returned))
-    }
-
-    /// Replaces the operation of the call that began an episode, if it waits and has another one. Returns the old one then.
-    pub(crate) fn amend(&mut self, episode: u32, operation: &Operation) -> Option<Operation> {
-        let is_its = |job: &&mut Job| job.turn == Some(episode);
-        let job = self
-            .waiting
-            .iter_mut()
-            .find(is_its)
-            .filter(|job| job.operation != *operation)?;
-        Some(std::mem::replace(&mut job.operation, operation.clone()))
     }
 
     /// Returns how long no operation has got a result, at most since the given time, in wall milliseconds.
@@ -239,13 +247,6 @@ impl Clients {
             .is_some_and(|side| !side.contains(&from))
         {
             return;
-        }
-        if let Reply::NotLeader { leader } | Reply::Lost { leader } = reply
-            && let Some(errand) = job
-                .and_then(|job| job.errand)
-                .filter(|_| slot.asked == Some((from, request)))
-        {
-            self.exchanges.push((errand, from, Exchange::Redirection(leader)));
         }
         slot.client.receive(now, from, request, reply);
     }
@@ -301,63 +302,92 @@ impl Clients {
     /// Advances all clients, and returns what the caller must do.
     pub(crate) fn poll(&mut self, now: Instant) -> Work {
         let mut work = Work::default();
-        for (number, slot) in self.slots.iter_mut().enumerate() {
+        for number in 0..self.slots.len() {
+            let slot = &mut self.slots[number];
             slot.client.tick(now);
-            if let Some(mut done) = slot.client.take_result()
+            if let Some(done) = slot.client.take_result()
                 && let Some(job) = slot.job.take()
             {
-                // The clock has moved on since the reply. The console and the recorder must have the same instant.
-                done.returned = now;
-                let took = done.returned.since(job.submitted);
-                let wall_ms = browser::wall_ms() - job.submitted_wall_ms;
-                let event = match done.result {
-                    Ok(answer) => ClientEvent::Returned(Ok(answer)),
-                    Err(Failure::Queue(error)) => ClientEvent::Returned(Err(error)),
-                    Err(Failure::Cancelled | Failure::KeyReused) => ClientEvent::Cancelled,
-                    Err(Failure::OutcomeUnknown) => ClientEvent::GaveUp,
-                };
-                self.events.push((now, number as u16, event));
-                if let Operation::Write(_) = job.operation {
+                if let Operation::Write(_) = done.operation {
                     slot.has_session = matches!(done.result, Ok(_) | Err(Failure::Queue(_)));
                 }
-                if let Some((errand, (node, _))) = job.errand.zip(slot.asked.take()) {
-                    self.exchanges.push((errand, node, Exchange::Ending(done.result.ok())));
-                }
-                self.returned_wall_ms = browser::wall_ms();
-                work.answers.push((
-                    job.answer,
-                    SubmitResult {
-                        done,
-                        took,
-                        wall_ms,
-                        rolled_back_to: None,
-                        overloaded: None,
-                    },
-                ));
+                // The clock has moved on since the reply. The console and the recorder must have the same instant.
+                work.answers
+                    .extend(self.finish(number as u16, job, OperationResult { returned: now, ..done }));
             }
         }
-        // The id of a new queue may amend the calls behind it, so these start with the next poll.
-        let has_id = (work.answers.iter()).any(|(_, it)| matches!(it.done.result, Ok(ftqueue::Answer::Qid(_))));
-        while !has_id && !self.waiting.is_empty() && self.start_next_job(now) {}
+        while !self.waiting.is_empty() && self.start_next_job(now) {}
         for (slot, number) in self.slots.iter_mut().zip(0..) {
             for (node, request, body) in slot.client.take_requests() {
+                let told = slot.job.as_mut().and_then(|job| job.told.as_mut());
                 if let Request::Write { session, sequence, .. } = body {
                     self.events.push((now, number, ClientEvent::Sent(session, sequence)));
+                    if slot.key.replace((session, sequence)) != slot.key
+                        && told.as_ref().is_some_and(|told| told.label.is_none())
+                    {
+                        self.records
+                            .push(Record::Client(number, ClientEvent::Sent(session, sequence)));
+                    }
                 }
-                if let Some(job) = &mut slot.job
-                    && let Some(errand) = &mut job.errand
-                {
-                    // The call goes with the node that it asks, so a later cut finds it there.
-                    (errand.beside, slot.asked) = (node, Some((node, request)));
-                    let sent = Exchange::Request(call_name(&job.operation), slot.client.tries().max(1));
-                    self.exchanges.push((*errand, node, sent));
+                // The call goes with the node that it asks, so a later cut finds it there.
+                if let Some(beside) = told.and_then(|told| told.beside.as_mut()) {
+                    *beside = node;
                 }
                 work.requests.push((node, request, body));
             }
         }
         work.events = self.take_events();
-        work.exchanges = std::mem::take(&mut self.exchanges);
+        work.records = std::mem::take(&mut self.records);
         work
+    }
+
+    /// Handles the result of a client. Returns the answer, unless the client has only created the queue of its job.
+    fn finish(&mut self, client: u16, job: Job, done: OperationResult) -> Option<(Answer, SubmitResult)> {
+        let event = match done.result {
+            Ok(answer) => ClientEvent::Returned(Ok(answer)),
+            Err(Failure::Queue(error)) => ClientEvent::Returned(Err(error)),
+            Err(Failure::Cancelled | Failure::KeyReused) => ClientEvent::Cancelled,
+            Err(Failure::OutcomeUnknown) => ClientEvent::GaveUp,
+        };
+        self.events.push((done.returned, client, event.clone()));
+        self.returned_wall_ms = browser::wall_ms();
+        let mut job = Some(job);
+        if let (
+            &Operation::Write(Write::CreateQueue { label }),
+            Ok(ftqueue::Answer::Qid(qid)) | Err(Failure::Queue(QueueError::LabelTaken { qid })),
+        ) = (&done.operation, done.result)
+        {
+            if let Some(own) = job.take_if(|job| job.label().is_some()) {
+                self.waiting.push_front(own);
+            }
+            for waiting in self.waiting.iter_mut().filter(|waiting| waiting.label() == Some(label)) {
+                waiting.operation.set_qid(qid);
+                waiting.told = waiting.told.map(|told| ToldCall { label: None, ..told });
+            }
+        }
+        let job = job?;
+        if let Some(told) = job.told {
+            // A call fails with the creation of its queue.
+            self.records.extend(
+                told.label
+                    .map(|_| Record::Begun(told.id, client, job.operation.clone())),
+            );
+            self.records.push(Record::Client(client, event));
+        }
+        let (took, wall_ms) = (
+            done.returned.since(job.submitted),
+            self.returned_wall_ms - job.submitted_wall_ms,
+        );
+        Some((
+            job.answer,
+            SubmitResult {
+                done,
+                took,
+                wall_ms,
+                rolled_back_to: None,
+                overloaded: None,
+            },
+        ))
     }
 
     /// Returns what clients did since the last call.
@@ -417,11 +447,17 @@ impl Clients {
             return false;
         };
         let slot = &mut self.slots[position];
-        let operation = job.operation.clone();
+        let operation = job.label().map_or_else(
+            || job.operation.clone(),
+            |label| Operation::Write(Write::CreateQueue { label }),
+        );
+        let begun = job.told.filter(|told| told.label.is_none());
         slot.job = Some(job);
         slot.confine(&self.members, &self.sides);
         let taken = slot.client.submit(now, operation.clone()).is_ok();
         if taken {
+            self.records
+                .extend(begun.map(|told| Record::Begun(told.id, position as u16, operation.clone())));
             self.events
                 .push((now, position as u16, ClientEvent::Invoked(operation)));
         } else if let Some(job) = slot.job.take() {
@@ -442,7 +478,7 @@ impl Clients {
         self.slots.push(ClientSlot {
             client,
             job: None,
-            asked: None,
+            key: None,
             has_session: false,
         });
         number

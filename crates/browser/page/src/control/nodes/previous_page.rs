@@ -11,10 +11,12 @@ use crate::control::browser::site_storage::Store;
 
 /// The key in the tab's session storage.
 const KEY: &str = "page";
-/// The stored number: whether the page was left, whether it showed the past, and how many unsaved runs it had.
+/// The stored number: whether the page was left, whether it showed the past, a cut or a waiting call, and how many unsaved runs it had.
 const LEFT: u32 = 1;
 const PAST: u32 = 2;
-const RUN: u32 = 4;
+const CUT: u32 = 4;
+const CALL: u32 = 8;
+const RUN: u32 = 16;
 
 thread_local! {
     /// The number of this page, once it is stored.
@@ -45,6 +47,11 @@ pub(crate) fn how_it_ended(slot: &ClusterSlot, has_other_cluster: bool) -> Optio
         "back_forward" if before & !LEFT != 0 => {
             "You returned to a page that the browser had closed, so it was loaded again."
         }
+        "reload" if before & CALL != 0 => return Some(
+            "The reload has ended your waiting requests, and any cut. A request that was sent may still take effect."
+                .to_owned(),
+        ),
+        "reload" if before & CUT != 0 => return Some("The reload has repaired all links.".to_owned()),
         _ => return None,
     };
     let lost = match slot.in_memory() {
@@ -75,6 +82,11 @@ pub(crate) fn set_unsaved_runs(count: u32) {
 /// Stores whether this page shows the past.
 pub(crate) fn set_shows_past(past: bool) {
     store(!PAST, if past { PAST } else { 0 });
+}
+
+/// Stores whether a reload would end a cut, and a call of the person.
+pub(crate) fn set_interrupts(cut: bool, call: bool) {
+    store(!(CUT | CALL), u32::from(cut) * CUT + u32::from(call) * CALL);
 }
 
 /// Keeps the bits of `mask` in the stored number, and adds `bits`.

@@ -7,7 +7,7 @@ use raft_core::Instant;
 use serde::de::DeserializeOwned;
 use story::lanes::Lanes;
 use story::requests::{EpisodeRequest, Passage};
-use story::{Claim, Episode, ToldRun, keeps_log};
+use story::{Claim, Episode, ToldRun};
 use wasm_bindgen_futures::JsFuture;
 
 use crate::control::app::app;
@@ -33,7 +33,7 @@ impl Episodes {
             (app.shown_story().episodes().to_vec(), app.story_end(), place)
         } else {
             let told: ToldRun = ask(&EpisodeRequest::Story).await?;
-            let whole = told.after(&app.narration.story.borrow(), &Lanes::default());
+            let whole = told.after(&app.live_story(), &Lanes::default());
             (whole.story.episodes().to_vec(), whole.until, None)
         };
         if all.is_empty() {
@@ -59,8 +59,7 @@ impl Episodes {
 
     /// Returns the episodes between two positions.
     pub(crate) fn passage(&self, ends: (usize, usize)) -> Option<Passage> {
-        let has_disks = app().live.borrow().nodes().any(keeps_log);
-        Passage::of(self.run, &self.all, ends, self.end).map(|passage| Passage { has_disks, ..passage })
+        Passage::of(self.run, &self.all, ends, self.end)
     }
 }
 

@@ -22,12 +22,10 @@ pub struct Logs<'a> {
     pub detail: Detail,
     /// The size of the font, in pixels.
     pub em: f64,
-    /// Whether each row says the state of its node. Beside a ring, it need not.
-    pub has_states: bool,
 }
 
 /// Returns the colour of a node, whether it is filled, and the colour of a text on it.
-pub fn look_of(node: &Node) -> (Colour, bool, Colour) {
+fn look_of(node: &Node) -> (Colour, bool, Colour) {
     match (node.role(), Colour::Term(node.term())) {
         (None, _) => (Colour::Line, true, Colour::Dim),
         (Some(Role::Leader), colour) => (colour, true, Colour::Panel),
@@ -36,7 +34,7 @@ pub fn look_of(node: &Node) -> (Colour, bool, Colour) {
 }
 
 /// Returns the term of a node, or why it does not work.
-pub fn state_of(node: &Node) -> String {
+fn state_of(node: &Node) -> String {
     match node.role() {
         None => "crashed".to_owned(),
         Some(_) if node.paused => "paused".to_owned(),
@@ -53,7 +51,7 @@ impl Logs<'_> {
     /// Adds it to a figure, with its upper left corner at a place.
     pub fn draw(&self, figure: &mut Figure, (left, top): (f64, f64), width: f64, translate: Translate) {
         let em = self.em;
-        let names = em * if self.has_states { NUMBER + STATE } else { NUMBER };
+        let names = em * (NUMBER + STATE);
         let table = log_table(self.cluster, ((width - names) / em * 10.0) as u32, self.detail);
         let pixels = |tenths: u32| f64::from(tenths) * em / 10.0;
         let first = left + names + pixels(table.fold_width);
@@ -85,15 +83,14 @@ impl Logs<'_> {
             let (colour, is_filled, ink) = look_of(node);
             figure.add_circle((left + em, y), 0.7 * em, colour, is_filled);
             figure.add_mark((left + em, y), em, ink, row.id.0.to_string());
-            if self.has_states {
-                let star = if node.role() == Some(Role::Leader) { " ★" } else { "" };
-                figure.add_text(
-                    (left + NUMBER * em, y),
-                    em,
-                    if node.runs() { colour } else { ink },
-                    translate(&state_of(node)) + star,
-                );
-            }
+
+            let star = if node.role() == Some(Role::Leader) { " ★" } else { "" };
+            figure.add_text(
+                (left + NUMBER * em, y),
+                em,
+                if node.runs() { colour } else { ink },
+                translate(&state_of(node)) + star,
+            );
             if row.folded > 0 {
                 figure.add_text((left + names, y), em, Colour::Dim, format!("+{}", row.folded));
             }

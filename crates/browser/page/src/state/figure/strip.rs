@@ -38,7 +38,6 @@ pub fn strip(frames: &[(Claim, Still)], detail: Detail, translate: Translate) ->
                 lit: claim.actor(),
                 detail,
                 em: FONT_PX,
-                has_states: true,
             };
             logs.draw(&mut figure, (left, top), frame_px, translate);
             let (below, indent) = (top + logs.height() + LINE_PX / 3.0, 2.1 * FONT_PX);

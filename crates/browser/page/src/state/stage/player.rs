@@ -6,6 +6,7 @@
 //! The [`Player`] knows the page only as its [`Surroundings`], so a native test runs the same code as the browser.
 
 mod other_runs;
+mod playhead;
 mod replay;
 mod sentences;
 mod surroundings;
@@ -14,11 +15,10 @@ use std::cell::Cell;
 
 use page_protocol::{Request, ViewRequest};
 use raft_core::Instant;
-use story::{Reader, Tempo};
+use story::{Place, Reader, Tempo};
 
-use self::other_runs::Awaited;
-use self::replay::Replay;
-use self::sentences::Chosen;
+pub use self::playhead::Command;
+use self::playhead::Playhead;
 pub use self::surroundings::Surroundings;
 use crate::state::stage::pace::{Pace, Pacer};
 
@@ -41,6 +41,7 @@ impl<S> Copy for Player<'_, S> {}
 /// The state of a [`Player`].
 #[derive(Default)]
 pub struct Motion {
+    playhead: Cell<Playhead>,
     /// Paces the live cluster. A replay has a pacer and a reader of its own.
     pacer: Cell<Option<Pacer>>,
     /// The pacer's last decision.
@@ -50,12 +51,6 @@ pub struct Motion {
     is_held: Cell<bool>,
     /// Whether time stops again at the next sentence.
     stops_at_sentence: Cell<bool>,
-    /// The earlier sentence that a person has turned to.
-    chosen: Cell<Option<Chosen>>,
-    replay: Cell<Option<Replay>>,
-    awaited: Cell<Option<Awaited>>,
-    /// Whether the awaited branch stands at its first sentence, and does not play.
-    is_awaited_held: Cell<bool>,
     /// The first instant of what server processes do at full speed. The page replays it when it has ended.
     unseen_from: Cell<Option<Instant>>,
     /// Whether the next step of a replay is scheduled.
@@ -87,7 +82,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
 
     /// Returns the state of the slow motion or replay that is shown.
     pub fn slowed(self) -> Option<Slowed> {
-        let (pacer, is_paused) = match self.motion().replay.get() {
+        let (pacer, is_paused) = match self.replaying() {
             Some(replay) => (replay.pacer, replay.is_paused),
             None if self.page.shows_past() => return None,
             None => (self.motion().pacer.get()?, self.page.is_stopped()),
@@ -124,7 +119,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
             self.page.request(Request::View(ViewRequest::Keep(Some(at))));
         }
         let motion = self.motion();
-        motion.chosen.set(None);
+        self.set_playhead(Playhead::Free);
         let is_full = self.page.tempo() == Tempo::Full;
         if is_full || self.page.has_fixed_speed() || self.page.do_others_wait() {
             return;
@@ -136,13 +131,14 @@ impl<'a, S: Surroundings> Player<'a, S> {
         if motion.pace.get().is_some_and(|pace| pace.is_still) {
             self.page.forget_stop();
         }
-        motion.replay.set(None);
         motion.pace.set(None);
         motion.is_held.set(false);
         motion.stops_at_sentence.set(false);
         motion.pacer.set(Some(self.new_pacer(at)));
         let beginning = self.page.live_story().place_at(Instant::NEVER);
-        motion.reader.set(beginning.map(Reader::new));
+        motion
+            .reader
+            .set(Some(Reader::new(beginning.unwrap_or(Place { episode: 0, told: 0 }))));
         self.page.show_controls();
         self.follow_story();
     }
@@ -156,6 +152,10 @@ impl<'a, S: Surroundings> Player<'a, S> {
     pub fn pace_request(self, at: Instant) {
         if self.live_pace().is_some() {
             self.with_pacer(|pacer| pacer.note_request(at));
+            // Time may run at full speed for the calls before this one. The nodes must be slow before they get the request.
+            if !self.motion().is_held.get() && self.decide_pace().is_some_and(|(_, is_new)| is_new) {
+                self.page.run_unless_awaiting();
+            }
             self.page.schedule_tick(0.0);
         }
     }
@@ -249,7 +249,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
     pub fn end_slow_motion(self) {
         let motion = self.motion();
         motion.unseen_from.set(None);
-        if motion.replay.get().is_some_and(|replay| replay.is_unasked) {
+        if self.replaying().is_some_and(|replay| replay.is_unasked) {
             self.leave_replay();
         }
         if motion.pacer.take().is_some() {
@@ -264,9 +264,8 @@ impl<'a, S: Surroundings> Player<'a, S> {
         }
     }
 
-    /// Goes to the end of the slow motion or replay that runs.
-    pub fn skip_slow_motion(self) {
-        if self.motion().replay.get().is_some() {
+    fn skip_slow_motion(self) {
+        if self.replaying().is_some() {
             self.show_end();
         } else if self.motion().pacer.get().is_some() {
             self.end_slow_motion();
@@ -277,7 +276,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
     /// Stops the time that is shown, or lets it run. Returns `false` for a past without a story, which the recorder plays.
     pub fn toggle_time(self) -> bool {
         // The page can still show the present for a moment after a person has chosen a sentence.
-        if self.motion().chosen.get().is_none() && self.toggle_slow_motion_pause() {
+        if self.chosen().is_none() && self.toggle_slow_motion_pause() {
             return true;
         }
         if self.is_looking_back() {
@@ -296,12 +295,12 @@ impl<'a, S: Surroundings> Player<'a, S> {
         let Some(slowed) = self.slowed() else {
             return false;
         };
-        if let Some(mut replay) = motion.replay.get() {
+        if let Some(mut replay) = self.replaying() {
             replay.is_paused = !slowed.is_paused;
             if slowed.is_paused {
                 replay.pacer.leave_still(self.page.shown_at());
             }
-            motion.replay.set(Some(replay));
+            self.set_playhead(Playhead::Replaying(replay));
         } else {
             if slowed.is_paused {
                 self.with_pacer(|pacer| pacer.leave_still(self.page.shown_at()));

@@ -1,10 +1,10 @@
 //! Which queue the simple layout shows, and which of its items.
 
-use ftqueue::{Answer, Label, Operation, QueueId, Write};
+use ftqueue::{Label, QueueId};
 use node::protocol::QueueSummary;
-use raft_core::{Instant, NodeId, Role};
+use raft_core::Role;
 use story::cluster::{Cluster, Node};
-use story::{Claim, Episode};
+use story::journal::QueueName;
 
 /// An item of a queue, or the place of those that are left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,41 +28,10 @@ pub fn queues(cluster: &Cluster) -> &[QueueSummary] {
 
 /// Returns the queue that the simple layout shows: the wanted one, or else the first one that does not have the label
 /// `hidden`.
-pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueId>, hidden: Label) -> Option<&QueueSummary> {
+pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueName>, hidden: Label) -> Option<&QueueSummary> {
     let queues = queues(cluster);
-    let wanted = queues.iter().find(|queue| Some(queue.qid) == wanted);
+    let wanted = queues.iter().find(|queue| wanted.is_some_and(|name| name.names(queue)));
     wanted.or_else(|| queues.iter().find(|queue| queue.label != hidden))
-}
-
-/// Returns the label and the likely id of the newest of a person's own queues, if its creation waits on the side of a node at
-/// this instant. Queues are numbered in turn. `unreported` is one that an answer has named before any report.
-pub fn coming_queue(
-    cluster: &Cluster,
-    episodes: &[Episode],
-    (at, beside): (Instant, NodeId),
-    unreported: Option<QueueId>,
-    is_own: fn(Label) -> bool,
-) -> Option<(Label, QueueId)> {
-    let side = cluster.side_of(beside);
-    let is_here = |it: &&Episode| it.began <= at && it.call.is_some() && it.beside.is_none_or(|id| side.contains(&id));
-    let open = episodes
-        .iter()
-        .rev()
-        .filter(is_here)
-        .take_while(|it| it.has_open_call(at));
-    let is_missing = |label| is_own(label) && queues(cluster).iter().all(|queue| queue.label != label);
-    let mut labels = open.filter_map(|it| match it.call {
-        Some(Operation::Write(Write::CreateQueue { label })) if is_missing(label) => Some(label),
-        _ => None,
-    });
-    let newest = labels.next()?;
-    let is_told = |qid: &QueueId| {
-        let mut all = episodes.iter().flat_map(|episode| &episode.sentences);
-        all.any(|told| matches!(told.claim, Claim::Answered { result, .. } if result == Ok(Answer::Qid(*qid))))
-    };
-    let reported = source(cluster).map_or(0, |node| node.queues.count);
-    let last = unreported.filter(is_told).map_or(reported, |qid| qid.0);
-    Some((newest, QueueId(last + labels.count() as u64 + 1)))
 }
 
 /// Returns the items of a queue for so many places, at least three. If not all fit, it keeps both ends, because items

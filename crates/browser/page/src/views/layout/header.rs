@@ -7,6 +7,7 @@ use node::protocol::Storage;
 use crate::control::app::{App, app};
 use crate::state::ring::availability::availability;
 use crate::state::why::of_node;
+use crate::views::common::screen::Source;
 use crate::views::common::widgets::{act, flag, text};
 use crate::views::common::{canvas, dialog};
 use crate::views::learn::gallery::{LearnButton, LearnOffer};
@@ -40,7 +41,7 @@ pub(crate) fn Header() -> impl IntoView {
                 {text(move |app| available(app).text)}
             </p>
         </div>
-        <Headline />
+        <Headline source=Source::Page />
         <ModePill />
         <div class="verdicts" data-why="verdict"><VerdictPills /></div>
         <AblatedPill />

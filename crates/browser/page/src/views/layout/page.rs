@@ -12,6 +12,7 @@ use crate::control::language::translated;
 use crate::control::{browser, history, script_api};
 use crate::views::asking::{self, AskingHint, WhyButton};
 use crate::views::common::panel_tabs::PanelTabs;
+use crate::views::common::screen::Source;
 use crate::views::common::{canvas, focus};
 use crate::views::keys;
 use crate::views::keys::key_help::KeyHelp;
@@ -62,7 +63,8 @@ pub(crate) fn mount() {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
         }),
         (".ring-stage", || {
-            view! { <Memberships /><Lasso /><Walls /><Ring /><You /> }.into_any()
+            view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><You source=Source::Page /> }
+                .into_any()
         }),
         (".ring-space", || {
             view! { <AddButtons /><WhyButton /><RingNotes /> }.into_any()
@@ -70,7 +72,9 @@ pub(crate) fn mount() {
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
         (".cluster", || view! { <CutButton /><StageFoot /> }.into_any()),
         (".middle", || view! { <Logs /><Queues /> }.into_any()),
-        (".side", || view! { <Side /><LogTable /><StoryPanel /> }.into_any()),
+        (".side", || {
+            view! { <Side /><LogTable source=Source::Page /><StoryPanel /> }.into_any()
+        }),
         (".bar", || view! { <Toolbar /> }.into_any()),
         (".time-panel", || view! { <Runs /> }.into_any()),
         (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),

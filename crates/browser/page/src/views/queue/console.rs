@@ -23,6 +23,7 @@ use crate::state::glossary::words;
 use crate::state::queue::commands;
 use crate::state::queue::results::{LatestNews, ResultLine, sort_by_duration};
 use crate::state::why;
+use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, act, flag, text};
 use crate::views::keys;
 
@@ -146,7 +147,7 @@ pub(crate) fn Console() -> impl IntoView {
     });
     view! {
         <Load />
-        <QueueBox />
+        <QueueBox source=Source::Page />
         <Results at_end />
         <RunCalls />
         <UnderWay />
@@ -261,11 +262,18 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
         let _ = (lesson.get(), run.get());
         before.and_then(|_| results.with_untracked(|lines| lines.last().map(|line| line.number)))
     });
+    let is_earlier = Memo::new(|_| {
+        app().signals.changes.track();
+        app().shows_past() && app().shown_run() == page_protocol::LIVE
+    });
     let news = StoredValue::new(LatestNews::default());
     let lines = move || {
         let (mut lines, last_of_other_cluster) = (results.get(), last_of_other_cluster.get());
         match app().signals.layout.get() {
             // Here the last result stands below the queue, so it must be about that queue.
+            Layout::Simple if is_earlier.get() => {
+                lines.retain(|line| line.outcome.as_ref().is_some_and(|it| !it.ok && it.tries == 0))
+            }
             Layout::Simple => {
                 lines.retain(|line| Some(line.number) > last_of_other_cluster);
                 news.update_value(|news| news.put_last(&mut lines));

@@ -13,19 +13,18 @@ pub(crate) struct Room {
 
 impl Room {
     /// Measures the visible elements of the ring for this selector.
-    pub(crate) fn around(selector: &str) -> Room {
+    pub(crate) fn around(ring: &web_sys::Element, selector: &str) -> Room {
         let mut taken = Vec::new();
-        if let Some(ring) = browser::find(".ring-stage") {
-            let stage = ring.get_bounding_client_rect();
-            for element in browser::find_all(&ring, selector) {
-                let it = element.get_bounding_client_rect();
-                let half = (it.width() / 2.0, it.height() / 2.0);
-                if half.0 > 0.0 {
-                    taken.push((
-                        (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1),
-                        half,
-                    ));
-                }
+
+        let stage = ring.get_bounding_client_rect();
+        for element in browser::find_all(ring, selector) {
+            let it = element.get_bounding_client_rect();
+            let half = (it.width() / 2.0, it.height() / 2.0);
+            if half.0 > 0.0 {
+                taken.push((
+                    (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1),
+                    half,
+                ));
             }
         }
         Room { taken }

@@ -2,8 +2,10 @@
 
 use leptos::prelude::*;
 use raft_core::NodeId;
+use story::diagnosis::works;
 
 use crate::control::app::{App, app};
+use crate::state::stage::halves::near_side;
 use crate::views::common::menu;
 use crate::views::common::widgets::act;
 
@@ -72,10 +74,19 @@ pub(crate) fn Partitions() -> impl IntoView {
 
 /// Cuts the leader and too few others off from the rest.
 pub(crate) fn cut_in_halves() {
-    // *You* need the room to the left of the first node, so the wall avoids that gap.
-    divide(&app(), |one, other, count, leader| {
-        let ends_there = count > 3 && (leader == 0 || leader + count / 2 == count);
-        in_halves(one, other, count, (leader + count - usize::from(ends_there)) % count)
+    let app = app();
+    let running = {
+        let cluster = app.shown();
+        Vec::from_iter(
+            cluster
+                .configuration()
+                .voters()
+                .map(|id| cluster.node(id).is_none_or(works)),
+        )
+    };
+    divide(&app, |one, other, _, leader| {
+        let near = near_side(&running, leader);
+        near.get(one) == near.get(other)
     });
 }
 
@@ -86,7 +97,7 @@ pub(crate) fn repair_all() {
 }
 
 /// Cuts every link between nodes that must not reach each other, and repairs all others.
-fn divide(app: &std::rc::Rc<App>, reach: Reach) {
+fn divide(app: &std::rc::Rc<App>, reach: impl Fn(usize, usize, usize, usize) -> bool) {
     let nodes = app.shown().members();
     let members: Vec<NodeId> = app.shown().configuration().voters().collect();
     let leader = app.shown().leader().map(|leader| leader.id);

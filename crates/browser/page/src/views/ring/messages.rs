@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::f64::consts::TAU;
 
 use js_sys::Math;
-use raft_core::{Duration, Instant, NodeId};
+use raft_core::{Instant, NodeId};
 use story::cluster::Cluster;
 use story::flights::Flight;
 use story::message_words::{Meaning, meaning};
@@ -12,8 +12,9 @@ use web_sys::CanvasRenderingContext2d;
 
 use super::free_room::Room;
 use super::geometry::{ASPECT, centre_of, node_radius};
+use super::picture::{DRAWN, Picture};
 use super::wall_geometry::{Group, walled_groups};
-use crate::control::app::{App, app};
+use crate::control::app::app;
 use crate::control::language::translated;
 use crate::views::common::canvas::{self, Palette};
 
@@ -25,12 +26,6 @@ const LABELS_FROM_PX: f64 = 200.0;
 /// The approximate size of a label, in pixels.
 const LABEL_PX: (f64, f64) = (52.0, 11.0);
 
-/// A frame also shows the messages that flew since the last frame, but at most this much earlier.
-const GAP_MAX: Duration = Duration::from_millis(60);
-/// Messages are drawn this much later than they fly, in wall milliseconds, because the reports of their senders need
-/// time to arrive.
-const LAG_MS: f64 = 40.0;
-
 /// The smallest size of a word, in pixels, and its size as a part of the stage's width.
 const WORD_PX_MIN: f64 = 14.0;
 const WORD_SIZE: f64 = 0.023;
@@ -38,12 +33,10 @@ const WORD_SIZE: f64 = 0.023;
 const TRAIL: f64 = 0.45;
 
 thread_local! {
-    /// The instant that the last frame showed.
-    static SHOWN: Cell<Instant> = const { Cell::new(Instant(0)) };
     static PAINT_WORDS: Cell<Option<PaintWords>> = const { Cell::new(None) };
 }
 
-type PaintWords = fn(&Sheet, &Cluster, &[&Flight], Option<(&Flight, &str)>);
+type PaintWords = fn(&Sheet, &Picture, &[&Flight], Option<(&Flight, &str)>);
 
 /// A place, as parts of the stage's width unless pixels are named.
 type Point = (f64, f64);
@@ -56,12 +49,12 @@ struct Ways {
 }
 
 impl Ways {
-    fn new(app: &App, cluster: &Cluster) -> Ways {
+    fn new(is_simple: bool, cluster: &Cluster) -> Ways {
         let count = cluster.nodes().count();
-        let sides = if app.shows_story() { cluster.sides() } else { Vec::new() };
+        let sides = if is_simple { cluster.sides() } else { Vec::new() };
         Ways {
             count,
-            is_simple: app.is_simple(),
+            is_simple,
             walls: walled_groups(&sides, count),
         }
     }
@@ -108,7 +101,7 @@ impl Ways {
 pub(crate) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
     let app = app();
     let cluster = app.shown();
-    let (now, ways) = (SHOWN.get(), Ways::new(&app, &cluster));
+    let (now, ways) = (DRAWN.get(), Ways::new(app.is_simple(), &cluster));
     let flying = cluster
         .flights
         .between(now, now)
@@ -132,22 +125,20 @@ struct Sheet<'a> {
 }
 
 /// Draws the messages that are in flight.
-pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: &App, now: Instant, width: f64) {
-    // In slow motion, the reports come early enough.
-    let is_late = !(app.is_time_stopped() || app.shows_past() || app.slowed().is_some());
-    let lag_us = if is_late { LAG_MS * app.rate() * 1000.0 } else { 0.0 };
-    let now = Instant(now.0.saturating_sub(lag_us as u64));
-    // A message that flew between two frames appears in one of them.
-    let before = SHOWN.replace(now).clamp(Instant(now.0.saturating_sub(GAP_MAX.0)), now);
-    let cluster = app.shown();
-    let (count, is_simple) = (cluster.nodes().count(), app.is_simple());
-    let lit = app.lit_message.borrow();
-    let lit = lit
-        .as_ref()
+pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, picture: &Picture, width: f64) {
+    let Picture {
+        cluster,
+        flying: (before, now),
+        is_simple,
+        ..
+    } = *picture;
+    let count = cluster.nodes().count();
+    let lit = picture
+        .lit
         .filter(|(flight, _)| flight.sent <= now && now < flight.ends);
     let flying = cluster
         .flights
-        .between(if is_simple { now } else { before }, now)
+        .between(before, now)
         .filter(|flight| flight.ends > flight.sent && lit.is_none_or(|(lit, _)| lit.id != flight.id))
         // Server processes can have peers that the page does not show.
         .filter(|flight| usize::from(flight.to.0.max(flight.id.from.0)) <= count)
@@ -156,7 +147,7 @@ pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
         context,
         palette,
         width,
-        ways: Ways::new(app, &cluster),
+        ways: Ways::new(is_simple, cluster),
         now,
     };
     let mut flying: Vec<&Flight> = flying.collect();
@@ -164,7 +155,7 @@ pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, app: 
         sheet.dots_with_labels(flying.drain(..));
     }
     match PAINT_WORDS.get() {
-        Some(paint) => paint(&sheet, &cluster, &flying, lit.map(|(flight, word)| (flight, &**word))),
+        Some(paint) => paint(&sheet, picture, &flying, lit.map(|(flight, word)| (flight, &**word))),
         None => flying.iter().for_each(|flight| sheet.dot(flight, 1.0)),
     }
 }
@@ -175,7 +166,7 @@ pub(crate) fn show_words() {
 }
 
 /// Draws the lit message with its word, and each of the others by what it means.
-fn paint_words(sheet: &Sheet, cluster: &Cluster, flying: &[&Flight], lit: Option<(&Flight, &str)>) {
+fn paint_words(sheet: &Sheet, picture: &Picture, flying: &[&Flight], lit: Option<(&Flight, &str)>) {
     let (context, now) = (sheet.context, sheet.now);
     // The first pill has the first choice of room.
     let mut worded = Vec::new();
@@ -184,7 +175,7 @@ fn paint_words(sheet: &Sheet, cluster: &Cluster, flying: &[&Flight], lit: Option
         worded.push((flight, translated(word)));
     }
     for &flight in flying {
-        match meaning(flight, cluster, app().read_since()) {
+        match meaning(flight, picture.cluster, picture.read_since) {
             Meaning::Says(_) if sheet.ways.progress(flight, now).1 => sheet.dot(flight, 1.4),
             Meaning::Says(word) => {
                 sheet.trail(flight);
@@ -305,10 +296,14 @@ impl Sheet<'_> {
         context.set_font(&format!("600 {}px system-ui, sans-serif", size as u32));
         let radius = size * 0.95;
         let mut pills: Vec<(&Flight, &str, (f64, f64), f64)> = Vec::new();
-        if worded.is_empty() {
+        let Some(ring) = context
+            .canvas()
+            .and_then(|canvas| canvas.parent_element())
+            .filter(|_| !worded.is_empty())
+        else {
             return;
-        }
-        let mut room = Room::around(".node, .node-term, .node-caption, .side-size, .you, .you-says");
+        };
+        let mut room = Room::around(&ring, ".node, .node-term, .node-caption, .side-size, .you, .you-says");
         for (flight, word) in worded {
             let half = context.measure_text(word).map_or(0.0, |text| text.width()) / 2.0 + size * 0.7;
             let (x, y) = self.at(flight, self.ways.progress(flight, self.now).0);

@@ -5,15 +5,15 @@
 
 use std::f64::consts::{PI, TAU};
 
-use leptos::prelude::*;
-use raft_core::{Duration, Instant, NodeId, Role};
+use raft_core::{NodeId, Role};
 use story::cluster::{Cluster, Node};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use super::geometry::{DRAWN_MAX, centre_of, node_radius};
 use super::messages;
-use crate::control::app::{App, app};
+use super::picture::{self, Picture};
+use crate::control::app::app;
 use crate::control::browser;
 use crate::state::ring::captions::{time_left, timer_scale};
 use crate::views::common::canvas::{self, Palette};
@@ -22,28 +22,27 @@ use crate::views::common::canvas::{self, Palette};
 pub(crate) fn show() {
     if let Some(canvas) = browser::find(".ring-stage canvas") {
         let canvas = canvas.unchecked_into();
-        app().on_frame(move || paint(&canvas));
+        app().on_frame(move || picture::of_page(&app(), |picture| paint(&canvas, picture)));
     }
 }
 
-fn paint(canvas: &HtmlCanvasElement) {
+/// Draws a picture on the canvas of a ring.
+pub(crate) fn paint(canvas: &HtmlCanvasElement, picture: &Picture) {
     let Some((context, width, _)) = canvas::ready(canvas) else {
         return;
     };
     let has_buttons = canvas.next_element_sibling().is_some();
-    canvas::with_palette(|palette| paint_with(&context, width, palette, has_buttons));
+    canvas::with_palette(|palette| paint_with(&context, picture, width, palette, has_buttons));
 }
 
-fn paint_with(context: &CanvasRenderingContext2d, width: f64, palette: &Palette, has_buttons: bool) {
-    let app = app();
-    let now = app.shown_at();
-    let cluster = app.shown();
+fn paint_with(context: &CanvasRenderingContext2d, picture: &Picture, width: f64, palette: &Palette, has_buttons: bool) {
+    let cluster = picture.cluster;
     let count = cluster.nodes().count();
     context.set_line_cap("round");
     if count <= DRAWN_MAX {
-        paint_links(context, palette, &app, &cluster, width);
+        paint_links(context, palette, picture.is_simple, cluster, width);
     }
-    paint_timers(context, palette, &app, now, width);
+    paint_timers(context, palette, picture, width);
     for node in cluster.nodes().filter(|_| !has_buttons && count <= DRAWN_MAX) {
         paint_node(
             context,
@@ -53,8 +52,8 @@ fn paint_with(context: &CanvasRenderingContext2d, width: f64, palette: &Palette,
             node_radius(count) * width,
         );
     }
-    if !app.is_calm() {
-        messages::paint(context, palette, &app, now, width);
+    if !picture.is_calm {
+        messages::paint(context, palette, picture, width);
     }
 }
 
@@ -65,14 +64,14 @@ fn centre(id: NodeId, count: usize, width: f64) -> (f64, f64) {
 }
 
 /// Draws the links. In the simple layout, those between the leader and its followers have its colour.
-fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, app: &App, cluster: &Cluster, width: f64) {
-    let (count, is_simple) = (cluster.nodes().count(), app.is_simple());
+fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, is_simple: bool, cluster: &Cluster, width: f64) {
+    let count = cluster.nodes().count();
     let follows = |node: &Node, leader: &Node| {
         let known = node.status.as_ref().and_then(|status| status.leader);
         leader.role() == Some(Role::Leader) && known == Some(leader.id) && node.term() == leader.term()
     };
     // No line crosses a wall.
-    let sides = if app.shows_story() { cluster.sides() } else { Vec::new() };
+    let sides = if is_simple { cluster.sides() } else { Vec::new() };
     let are_apart = |one: &Node, other: &Node| {
         (sides.iter()).any(|side| side.nodes.contains(&one.id) != side.nodes.contains(&other.id))
     };
@@ -101,14 +100,14 @@ fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, app: &App,
 
 /// Draws an arc around each running node: the time that is left on its election timer. Where that would flicker, and
 /// around a leader, the arc is a whole circle.
-fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, app: &App, now: Instant, width: f64) {
-    let cluster = app.shown();
-    let (count, is_calm) = (cluster.nodes().count(), app.is_calm());
-    let timeout_max_ms = app.signals.settings.with_untracked(|settings| settings.election_ms.1);
-    let scale = timer_scale(&cluster, Duration::from_millis(timeout_max_ms));
+fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, picture: &Picture, width: f64) {
+    let Picture {
+        cluster, now, is_calm, ..
+    } = *picture;
+    let (count, scale) = (cluster.nodes().count(), timer_scale(cluster, picture.timeout_max));
     let (gap, line_px) = match count {
         _ if count > DRAWN_MAX => (0.4 * node_radius(count), 1.5),
-        _ if app.is_simple() => (0.19 * node_radius(count), (0.13 * node_radius(count) * width).max(2.5)),
+        _ if picture.is_simple => (0.19 * node_radius(count), (0.13 * node_radius(count) * width).max(2.5)),
         _ => (0.016, 3.0),
     };
     let radius = (node_radius(count) + gap) * width;
@@ -142,7 +141,7 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, app: &App
         let left = time_left(node, now).filter(|_| !is_calm);
         let is_faint = left.is_none() && node.role() != Some(Role::Leader);
         context.set_global_alpha(if is_faint { 0.3 } else { 1.0 });
-        let colour = if would_flicker(app, node) {
+        let colour = if would_flicker(is_calm, node) {
             &palette.faint
         } else {
             palette.term(node.term())
@@ -155,8 +154,8 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, app: &App
 
 /// Reports whether a node must do without the colour of its term. At full speed, a candidate that cannot win begins
 /// several terms a second.
-pub(crate) fn would_flicker(app: &App, node: &Node) -> bool {
-    node.role() == Some(Role::Candidate) && app.is_calm()
+pub(crate) fn would_flicker(is_calm: bool, node: &Node) -> bool {
+    node.role() == Some(Role::Candidate) && is_calm
 }
 
 /// Draws a node as its button will look.

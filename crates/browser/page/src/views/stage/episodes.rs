@@ -18,6 +18,7 @@ use crate::control::browser;
 use crate::control::language::translated;
 use crate::control::learn::learning::learning;
 use crate::state::stage::folded_axis::{FoldedAxis, Span};
+use crate::state::stage::player::Command;
 use crate::views::common::widgets::{self, Item, act, clock, flag, item, list};
 
 /// The number of episodes that a person can scroll back to.
@@ -166,7 +167,7 @@ fn click(x: f64) {
 
 fn replay(episode: u32) {
     app().end_preview();
-    app().replay(episode);
+    app().command(Command::Replay(episode));
 }
 
 /// Shows the instant at a pixel, or beyond the axis the end of the story.
@@ -175,8 +176,8 @@ fn look_at(x: f64) {
     let axis = axis(&app);
     app.end_preview();
     match axis.at(x).filter(|_| x < axis.end() || offered(&app).is_some()) {
-        Some((_, at)) => app.look_at_run(app.shown_run(), at),
-        None => app.show_end(),
+        Some((_, at)) => app.command(Command::LookAt(app.shown_run(), at)),
+        None => app.command(Command::ShowEnd),
     }
 }
 

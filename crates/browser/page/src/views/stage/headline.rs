@@ -2,14 +2,16 @@
 
 use leptos::prelude::*;
 use story::recovery::data_loss;
+use story::viewpoint::Viewpoint;
 use story::{Claim, Suggestion, headline};
 
-use crate::control::app::{App, app};
+use crate::control::app::App;
 use crate::state::why::of_headline;
+use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::text;
 
 /// From this delay on, the page says that the network is slow. In milliseconds.
-const SLOW_DELAY_MS: f64 = 50.0;
+const SLOW_DELAY_MS: u64 = 50;
 
 /// What the top line says.
 #[derive(Default, PartialEq)]
@@ -23,12 +25,8 @@ struct Said {
 
 /// The headline and its detail.
 #[component]
-pub(crate) fn Headline() -> impl IntoView {
-    let now = Memo::new(|_| {
-        let app = app();
-        app.signals.version.track();
-        said(&app)
-    });
+pub(crate) fn Headline(source: Source) -> impl IntoView {
+    let now = Memo::new(move |_| source.watch(said));
     let part = move |part: fn(&Said) -> &str| text(move |_| part(&now.read()).to_owned());
     view! {
         <p class="headline" data-why=part(|it| &it.question)>
@@ -56,13 +54,13 @@ pub(super) fn slow_start(app: &App) -> Option<Claim> {
     })
 }
 
-fn said(app: &App) -> Said {
-    if !app.is_simple() {
+fn said(screen: &Screen) -> Said {
+    if !screen.is_simple() {
         return Said::default();
     }
-    let (cluster, network) = (app.shown(), bad_network(app));
-    let headline = headline(&cluster);
-    let (state, detail) = match (is_first_screen(app), cluster.are_processes()) {
+    let (cluster, network) = (screen.cluster, bad_network(&screen.viewpoint()));
+    let headline = headline(cluster);
+    let (state, detail) = match (screen.page().is_some_and(is_first_screen), cluster.are_processes()) {
         (true, true) => ("A Raft cluster of real servers".to_owned(), String::new()),
         (true, false) => ("A real Raft cluster in this tab".to_owned(), String::new()),
         (false, _) => (headline.to_string(), headline.detail()),
@@ -75,12 +73,10 @@ fn said(app: &App) -> Said {
     }
 }
 
-/// Describes the network of the present, if the settings make it slow or lossy.
-fn bad_network(app: &App) -> Option<String> {
-    let settings = app.signals.settings.get();
-    let (delay, loss) = (settings.delay_ms.round() as u64, settings.loss_percent.ceil() as u64);
-    match (settings.delay_ms >= SLOW_DELAY_MS, loss > 0) {
-        _ if app.shows_past() => None,
+/// Describes the network, if the settings make it slow or lossy.
+fn bad_network(viewpoint: &Viewpoint) -> Option<String> {
+    let (delay, loss) = (viewpoint.delay_ms, viewpoint.loss_percent);
+    match (delay >= SLOW_DELAY_MS, loss > 0) {
         (true, true) => Some(format!("Messages take {delay} ms, and {loss} % get lost.")),
         (true, false) => Some(format!("Messages take {delay} ms.")),
         (false, true) => Some(format!("{loss} % of all messages get lost.")),

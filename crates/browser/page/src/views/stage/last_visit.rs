@@ -9,14 +9,14 @@ use story::cluster::Node;
 use super::headline::{is_first_screen, slow_start};
 use crate::control::app::{App, link};
 use crate::views::common::dialog::{self, START_OVER};
+use crate::views::common::screen::Source;
 use crate::views::common::widgets::{act, flag, text};
-use crate::views::queue::queue_box::with_queue;
 
 /// The note and its button. Both go with a person's first action.
 #[component]
 pub(super) fn LastVisit() -> impl IntoView {
     let is_shown = |app: &App| {
-        let has_items = || with_queue(app, |queue| queue.is_some_and(|queue| queue.size > 0));
+        let has_items = || Source::Page.peek(|screen| screen.queue().is_some_and(|queue| queue.size > 0));
         app.has_only_earlier_items() && is_first_screen(app) && (has_items() || slow_start(app).is_some())
     };
     let note = text(|app| match slow_start(app) {

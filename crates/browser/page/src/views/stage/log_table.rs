@@ -5,16 +5,16 @@ use leptos::prelude::*;
 use page_protocol::Area;
 use raft_core::{LogIndex, NodeId, Role, Term};
 use story::cluster::Node;
+use wasm_bindgen::JsCast;
 
-use crate::control::app::{App, app};
-use crate::control::browser;
-use crate::control::learn::learning::learning;
+use crate::views::common::screen::{Screen, Source};
+
 use crate::state::stage::log_table::{self, Cell, Content, Detail, log_table};
 use crate::state::why;
 use crate::views::asking;
 use crate::views::common::canvas;
 use crate::views::common::widgets::{Item, Text, flag, item, list, text};
-use crate::views::queue::queue_box::{item_views, with_queue};
+use crate::views::queue::queue_box::item_views;
 use crate::views::ring::geometry::DRAWN_MAX;
 
 /// The number of items that a node shows.
@@ -29,35 +29,37 @@ type Table = Memo<log_table::LogTable>;
 
 /// The table.
 #[component]
-pub(crate) fn LogTable() -> impl IntoView {
-    let is_shown = |app: &App| app.is_simple() && app.signals.shown_members.get() <= DRAWN_MAX;
-    let detail = Memo::new(|_| match &*learning().lesson.read() {
-        // An answer names entries by their indexes.
-        None if asking::questions().is_open.get() => Detail::Indexes,
-        None => Detail::Plain,
-        Some(view) if view.lights.area == Some(Area::Terms) => Detail::Terms,
-        Some(_) => Detail::Indexes,
-    });
+pub(crate) fn LogTable(source: Source) -> impl IntoView {
+    let is_shown = |screen: &Screen| screen.is_simple() && screen.cluster.nodes().count() <= DRAWN_MAX;
+    let detail = Memo::new(
+        move |_| match source.peek(|screen| screen.lesson(|view| view.lights.area)) {
+            // An answer names entries by their indexes.
+            None if source.is_page() && asking::questions().is_open.get() => Detail::Indexes,
+            None => Detail::Plain,
+            Some(Some(Area::Terms)) => Detail::Terms,
+            Some(_) => Detail::Indexes,
+        },
+    );
     let (terms, room) = (NodeRef::<Span>::new(), RwSignal::new(0));
     terms.on_load(|terms| canvas::watch_size(&terms));
-    app().on_frame(move || {
-        if let Some(terms) = terms.get_untracked().filter(|_| untrack(|| is_shown(&app()))) {
+    source.on_frame(Box::new(move || {
+        if let Some(terms) = terms.get_untracked().filter(|_| source.peek(is_shown)) {
             let width = (terms.client_width() * TERMS_HEIGHT / terms.client_height().max(1)) as u32;
             if room.get_untracked() != width {
                 room.set(width);
             }
         }
-    });
+    }));
     let scroller = NodeRef::<Div>::new();
-    follow_lit_row(scroller);
+    follow_lit_row(source, scroller);
     let table = Memo::new(move |_| {
-        let app = app();
-        app.signals.changes.track();
-        if is_shown(&app) {
-            log_table(&app.shown(), room.get(), detail.get())
-        } else {
-            log_table::LogTable::default()
-        }
+        source.read(|screen| {
+            if is_shown(screen) {
+                log_table(screen.cluster, room.get(), detail.get())
+            } else {
+                log_table::LogTable::default()
+            }
+        })
     });
     let headings = list(Box::new(move || {
         table.read().terms.iter().enumerate().map(heading).collect()
@@ -74,22 +76,27 @@ pub(crate) fn LogTable() -> impl IntoView {
     let rows = list(Box::new(move || {
         let ids: Vec<NodeId> = table.read().rows.iter().map(|row| row.id).collect();
         ids.into_iter()
-            .map(|id| item(id.0.to_string(), move || row(table, id)))
+            .map(|id| item(id.0.to_string(), move || row(source, table, id)))
             .collect()
     }));
-    let is_early = move |app: &App| detail.get() == Detail::Plain && !app.has_person_acted() && !app.shows_past();
+    let is_early = move |screen: &Screen| {
+        detail.get() == Detail::Plain
+            && screen
+                .page()
+                .is_some_and(|page| !page.has_person_acted() && !page.shows_past())
+    };
     view! {
-        <section class="log-table" data-terms=flag(move |_| detail.get() == Detail::Terms) aria-label="Each node’s log" tabindex="-1" hidden=flag(move |app| !is_shown(app))
+        <section class="log-table" data-terms=flag(move |_| detail.get() == Detail::Terms) aria-label="Each node’s log" tabindex="-1" hidden=source.flag(move |screen| !is_shown(screen))
             style:--fold=text(move |_| table.read().fold_width.to_string())>
             <div class="log-head">
                 <h3>"Each node’s log"</h3>
-                <p hidden=flag(is_early)>
+                <p hidden=source.flag(is_early)>
                     <span><i class="firm"></i>"committed"</span><span><i></i>"not yet"</span>
                 </p>
             </div>
             <div class="log-row terms" aria-hidden="true">
                 <b></b><span class="entries" node_ref=terms>{headings}</span>
-                <span class="own-queue" hidden=flag(|app| with_queue(app, |queue| queue.is_none()))>"its queue"</span>
+                <span class="own-queue" hidden=source.flag(|screen| screen.queue().is_none())>"its queue"</span>
             </div>
             <div class="log-row terms indexes" aria-hidden="true" hidden=flag(move |_| detail.get() == Detail::Plain)>
                 <b>"#"</b><span class="entries">{indexes}</span>
@@ -100,13 +107,16 @@ pub(crate) fn LogTable() -> impl IntoView {
 }
 
 /// Scrolls the lit row into view when another is lit, or the room changes. In between, a person can scroll freely.
-fn follow_lit_row(scroller: NodeRef<Div>) {
+fn follow_lit_row(source: Source, scroller: NodeRef<Div>) {
     scroller.on_load(|rows| canvas::watch_size(&rows));
     let followed = std::cell::Cell::new(None);
-    app().on_frame(move || {
-        let lit = untrack(|| app().lit_node()).zip(scroller.get_untracked());
+    source.on_frame(Box::new(move || {
+        let lit = source.peek(|screen| screen.lit_node()).zip(scroller.get_untracked());
         let place = lit.and_then(|(id, rows)| {
-            let row = browser::find(&format!("[data-copy='{}']", id.0))?;
+            let row: web_sys::HtmlElement = rows
+                .query_selector(&format!("[data-copy='{}']", id.0))
+                .ok()??
+                .unchecked_into();
             Some((row.offset_top(), row.offset_height(), rows.client_height()))
         });
         if followed.replace(place) != place
@@ -114,7 +124,7 @@ fn follow_lit_row(scroller: NodeRef<Div>) {
         {
             rows.set_scroll_top(rows.scroll_top().max(top + height - room).min(top));
         }
-    });
+    }));
 }
 
 fn heading((position, (terms, width)): (usize, &(Vec<Term>, u32))) -> Item {
@@ -138,43 +148,38 @@ fn heading((position, (terms, width)): (usize, &(Vec<Term>, u32))) -> Item {
     )
 }
 
-fn row(table: Table, id: NodeId) -> impl IntoView {
-    let follow = move |look: fn(&App, &Node, &log_table::Row) -> Vec<Item>| {
+fn row(source: Source, table: Table, id: NodeId) -> impl IntoView {
+    let follow = move |look: fn(&Screen, &Node, &log_table::Row) -> Vec<Item>| {
         list(Box::new(move || {
-            let app = app();
-            app.signals.changes.track();
-            let (table, cluster) = (table.read(), app.shown());
-            let both = cluster.node(id).zip(table.rows.iter().find(|row| row.id == id));
-            both.map(|(node, row)| look(&app, node, row)).unwrap_or_default()
+            source.read(|screen| {
+                let table = table.read();
+                let both = screen.cluster.node(id).zip(table.rows.iter().find(|row| row.id == id));
+                both.map(|(node, row)| look(screen, node, row)).unwrap_or_default()
+            })
         }))
     };
-    let class = text(move |app| {
-        let state = match app.shown().node(id) {
+    let class = source.text(move |screen| {
+        let state = match screen.cluster.node(id) {
             Some(node) if node.role() == Some(Role::Leader) => " leads",
             Some(node) if node.runs() => "",
             _ => " down",
         };
-        let lit = if app.lit_node() == Some(id) { " lit" } else { "" };
+        let lit = if screen.lit_node() == Some(id) { " lit" } else { "" };
         ["log-row", state, lit].concat()
     });
-    let question: Text = Box::new(move || {
-        app().signals.changes.track();
-        newest_item(&app(), id)
-    });
+    let question: Text = Box::new(move || source.read(|screen| newest_item(screen, id)));
     view! {
         <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()>
             <b aria-hidden="true">{id.0.to_string()}</b>
-            <span class="entries" role="img" aria-label=text(move |app| describe_log(app, id))>{follow(entries)}</span>
+            <span class="entries" role="img" aria-label=source.text(move |screen| describe_log(screen, id))>{follow(entries)}</span>
             <span class="own-queue" data-why=question>{follow(own_items)}</span>
         </div>
     }
 }
 
-fn entries(app: &App, node: &Node, row: &log_table::Row) -> Vec<Item> {
-    let lit = (learning().lesson).with(|view| {
-        let (id, index) = view.as_ref()?.lights.entry?;
-        Some((index, Some(app.shown().node(id)?.entry(index)?.term)))
-    });
+fn entries(screen: &Screen, node: &Node, row: &log_table::Row) -> Vec<Item> {
+    let lit = screen.lesson(|view| view.lights.entry).flatten();
+    let lit = lit.and_then(|(id, index)| Some((index, Some(screen.cluster.node(id)?.entry(index)?.term))));
     let (count, question) = (row.folded, why::of_entry(node, LogIndex(row.folded)));
     let fold = (count > 0).then(|| {
         item(format!("+{count}"), move || {
@@ -191,23 +196,23 @@ fn entries(app: &App, node: &Node, row: &log_table::Row) -> Vec<Item> {
 }
 
 /// Returns the items of a node's queue. A crashed node has none, because queues are only in its memory.
-fn own_items(app: &App, node: &Node, _: &log_table::Row) -> Vec<Item> {
-    let qid = with_queue(app, |queue| queue.map(|queue| queue.qid)).filter(|_| node.is_up());
+fn own_items(screen: &Screen, node: &Node, _: &log_table::Row) -> Vec<Item> {
+    let qid = screen.queue().map(|queue| queue.qid).filter(|_| node.is_up());
     let own = node.queues.queues.iter().find(|queue| Some(queue.qid) == qid);
     item_views(own, Some(node.id), PLACES)
 }
 
 /// Returns the question for the free space in a node's copy of the queue: why it has the newest item, or lacks it.
-fn newest_item(app: &App, id: NodeId) -> String {
-    let newest = with_queue(app, |queue| Some((*queue?.items.last()?, queue?.qid)));
+fn newest_item(screen: &Screen, id: NodeId) -> String {
+    let newest = screen.queue().and_then(|queue| Some((*queue.items.last()?, queue.qid)));
     newest.map_or_else(
         || why::of_node("commitIndex", Some(id)),
         |(item, queue)| why::of_item(item, queue, Some(id)),
     )
 }
 
-fn describe_log(app: &App, id: NodeId) -> String {
-    let last = app.shown().node(id).map(Node::last_index).unwrap_or_default();
+fn describe_log(screen: &Screen, id: NodeId) -> String {
+    let last = screen.cluster.node(id).map(Node::last_index).unwrap_or_default();
     format!("Entries in its log: {last}")
 }
 

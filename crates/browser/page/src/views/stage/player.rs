@@ -8,6 +8,7 @@ use crate::control::app::{App, app};
 use crate::control::layout::TEMPOS;
 use crate::control::learn::learning::learning;
 use crate::control::stored_settings;
+use crate::state::stage::player::Command;
 use crate::views::asking::WhyButton;
 use crate::views::common::widgets::{self, act, flag, text};
 
@@ -32,18 +33,14 @@ pub(crate) fn Player() -> impl IntoView {
         let app = app();
         match app.slowed() {
             // Between two stills there is nothing to pause.
-            Some(slowed) if slowed.has_stills && !slowed.is_paused => app.go_to_next_sentence(),
+            Some(slowed) if slowed.has_stills && !slowed.is_paused => app.command(Command::Next),
             _ => app.toggle_time(),
         }
     });
     let is_early =
         move |app: &App| !app.has_person_acted() && !is_paused(app) && app.slowed().is_none() && !app.shows_lesson();
     let has_no_story = move |app: &App| is_early(app) || !app.shows_story();
-    let back = act(|| {
-        if let Some((place, at)) = app().previous_sentence() {
-            app().go_to_sentence(place, at);
-        }
-    });
+    let back = act(|| app().command(Command::Previous));
     // A disabled button would lose the focus.
     let inactive = |is_so: fn(&App) -> bool| text(move |app| is_so(app).to_string());
     let choices = TEMPOS.map(|(tempo, value)| {
@@ -69,12 +66,12 @@ pub(crate) fn Player() -> impl IntoView {
                 {text(move |app| pause_name(app).to_owned())}
             </button>
             <button class="turn" data-do="next-sentence" aria-label="Next sentence" title="Next sentence" hidden=flag(has_no_story)
-                aria-disabled=inactive(|app| app.slowed().is_none() && (!app.shows_past() || app.shows_other_end())) on:click=act(|| app().go_to_next_sentence())>"›"</button>
+                aria-disabled=inactive(|app| app.slowed().is_none() && (!app.shows_past() || app.shows_other_end())) on:click=act(|| app().command(Command::Next))>"›"</button>
             <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>{choices.collect_view()}</select>
             <span class="pace-state">{text(state)}</span>
-            <button data-do="slow-skip" data-next=PAUSE hidden=flag(|app| app.slowed().is_none()) on:click=act(|| app().skip_slow_motion())>"Skip"</button>
+            <button data-do="slow-skip" data-next=PAUSE hidden=flag(|app| app.slowed().is_none()) on:click=act(|| app().command(Command::Skip))>"Skip"</button>
             <button data-do="back-to-now" data-next=PAUSE hidden=flag(|app| !offers_present(app))
-                on:click=act(|| app().show_present())>"Back to live"</button>
+                on:click=act(|| app().command(Command::ShowPresent))>"Back to live"</button>
             <WhyButton />
         </div>
     }

@@ -4,12 +4,12 @@ use std::cell::Cell;
 
 use leptos::html::Div;
 use leptos::prelude::*;
-use raft_core::Instant;
 use story::{Episode, Place, Sentence};
 
 use super::last_visit::LastVisit;
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::state::stage::player::Command;
 use crate::state::why;
 use crate::views::common::canvas;
 use crate::views::common::widgets::{Item, act, flag, item, list, text};
@@ -89,10 +89,7 @@ fn episode(episode: &Episode) -> Item {
             let story = app.shown_story();
             let all = story.episode(number).into_iter().flat_map(|episode| &episode.sentences);
             let place = |told| Place { episode: number, told };
-            (1..)
-                .zip(all)
-                .map(|(told, it)| sentence(place(told), began, it))
-                .collect()
+            (1..).zip(all).map(|(told, it)| sentence(place(told), it)).collect()
         }));
         let class = text(move |app| {
             if is_current(app, number) {
@@ -106,16 +103,14 @@ fn episode(episode: &Episode) -> Item {
     })
 }
 
-fn sentence(place: Place, began: Instant, told: &Sentence) -> Item {
-    let (at, words) = (told.at.max(began), told.claim.to_string());
+fn sentence(place: Place, told: &Sentence) -> Item {
+    let (at, words) = (told.at, told.claim.to_string());
     let question = why::of_sentence(told).unwrap_or(why::NO_CAUSE.to_owned());
     item(format!("{} {} {words}", place.told, at.0), move || {
         let class = text(move |app| {
             match app.shown_place() {
                 Some(shown) if shown == place => "shown",
                 Some(shown) if shown < place => "coming",
-                // A call can end after later episodes.
-                Some(shown) if shown.episode > place.episode && app.shows_past() && at > app.shown_at() => "coming",
                 _ => "",
             }
             .to_owned()
@@ -124,7 +119,7 @@ fn sentence(place: Place, began: Instant, told: &Sentence) -> Item {
         let is_unread = flag(move |app| !app.is_looking_back() && app.shown_place().is_some_and(|shown| shown < place));
         view! {
             <li class=class hidden=is_unread>
-                <button title="Show this instant" data-why=question on:click=act(move || app().go_to_sentence(place, at))
+                <button title="Show this instant" data-at=at.0.to_string() data-why=question on:click=act(move || app().command(Command::GoTo(place, at)))
                     tabindex=text(move |app| if is_current(app, place.episode) { "0" } else { "-1" }.to_owned())>
                     <span>{words}</span>
                 </button>

@@ -11,6 +11,7 @@ use story::diagnosis::strength;
 use web_sys::MouseEvent;
 
 use crate::control::app::{App, app};
+use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, flag, item, list, text};
 use crate::views::queue::queue_box;
 use crate::views::ring::geometry::{ASPECT, RADIUS, around, node_radius};
@@ -72,18 +73,21 @@ fn cut() {
 
 /// The walls, and the size of each side.
 #[component]
-pub(crate) fn Walls() -> impl IntoView {
-    let shown = Memo::new(|_| {
-        let app = app();
-        app.signals.changes.track();
-        app.signals.needs.track();
-        let cluster = app.shown();
-        let mut sides = if app.shows_story() { cluster.sides() } else { Vec::new() };
-        // A node that has crashed makes no majority.
-        sides
-            .iter_mut()
-            .for_each(|side| side.voters = strength(&cluster, &side.nodes));
-        (sides, cluster.nodes().count())
+pub(crate) fn Walls(source: Source) -> impl IntoView {
+    let shown = Memo::new(move |_| {
+        source.read(|screen| {
+            let cluster = screen.cluster;
+            let mut sides = if screen.is_simple() {
+                cluster.sides()
+            } else {
+                Vec::new()
+            };
+            // A node that has crashed makes no majority.
+            sides
+                .iter_mut()
+                .for_each(|side| side.voters = strength(cluster, &side.nodes));
+            (sides, cluster.nodes().count())
+        })
     });
     let outlines = move |is_closed: bool| {
         text(move |_| {

@@ -7,11 +7,13 @@ use js_sys::Math;
 use leptos::prelude::*;
 use raft_core::NodeId;
 use story::client_talks::Talk;
+use story::viewpoint::Ticket;
 use web_sys::{KeyboardEvent, PointerEvent};
 
-use crate::control::app::{App, app};
+use crate::control::app::app;
 use crate::control::browser;
-use crate::views::common::widgets::{self, act, flag, item, list, text};
+use crate::views::common::screen::{Screen, Source};
+use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
 use crate::views::ring::free_room::Room;
 use crate::views::ring::geometry::{ASPECT, LARGE_MAX, angle_of, around, centre_of, node_radius};
 use crate::views::ring::wall_geometry::walled_groups;
@@ -25,6 +27,8 @@ const WIDTH: (f64, f64) = (0.43, 0.62);
 const MARGIN_PX: f64 = 44.0;
 /// The least width and height of the button, in pixels.
 const BUTTON_PX_MIN: i32 = 38;
+/// The most lines of tickets.
+const TICKETS_SHOWN: usize = 4;
 /// A press that moves less than this is a click, in pixels.
 const CLICK_PX: f64 = 10.0;
 
@@ -40,6 +44,8 @@ struct Look {
     /// Where its line meets the node.
     end: Point,
     talk: Talk,
+    /// The calls without an answer, each with whether it waits on this side of a cut.
+    tickets: Vec<(Ticket, bool)>,
 }
 
 thread_local! {
@@ -51,41 +57,54 @@ thread_local! {
 
 /// The button, its line and its messages.
 #[component]
-pub(crate) fn You() -> impl IntoView {
+pub(crate) fn You(source: Source) -> impl IntoView {
     let (place, dragged) = (RwSignal::new(None::<Point>), RwSignal::new(None::<Point>));
+    let button = NodeRef::<leptos::html::Button>::new();
     let find_place = move || {
-        let free = free_place(&app());
+        // A what-if can have been closed since the last frame.
+        let Some(you) = button.try_get_untracked().flatten() else {
+            return;
+        };
+        let free = source.peek(|screen| free_place(screen, &you));
         if free != place.get_untracked() {
             place.set(free);
         }
     };
-    app().on_frame(move || {
-        if app().shows_you() {
+    source.on_frame(Box::new(move || {
+        if source.peek(|screen| screen.shows_you()) {
             // The labels of a frame are in the document only after it.
             browser::next_frame(find_place);
         }
-    });
+    }));
     let now = Memo::new(move |_| {
-        let app = app();
-        app.signals.version.track();
-        app.signals.needs.track();
-        let place = dragged.get().or(place.get());
-        place.filter(|_| app.shows_you()).map(|place| look(&app, place))
+        source.watch(|screen| {
+            dragged
+                .get()
+                .or(place.get())
+                .filter(|_| screen.shows_you())
+                .map(|place| look(screen, place))
+        })
     });
     let part = move |part: fn(&Look) -> String| text(move |_| now.read().as_ref().map(part).unwrap_or_default());
     let message = list(Box::new(move || {
         let now = now.read();
         let said = now
             .iter()
-            .filter_map(|look| Some((look.talk.message.clone()?, look.talk.tries)));
-        said.map(|((words, is_request), tries)| {
+            .filter_map(|look| Some((look.talk.message.clone()?, look.talk.sent.0)));
+        said.map(|((words, is_request), sent)| {
             let class = if is_request { "you-says request" } else { "you-says" };
             item(
-                format!("{tries} {words}"),
+                format!("{sent} {words}"),
                 move || view! { <span class=class>{words}</span> },
             )
         })
         .collect()
+    }));
+    let tickets = list(Box::new(move || {
+        now.read()
+            .as_ref()
+            .map(|look| ticket_views(&look.tickets))
+            .unwrap_or_default()
     }));
     let click = act(|| {
         if !HAS_DRAGGED.take() && !app().change_sides() {
@@ -119,23 +138,45 @@ pub(crate) fn You() -> impl IntoView {
                 <path d=part(|it| format!("M{:.3} {:.3}L{:.3} {:.3}", it.place.0, it.place.1, it.end.0, it.end.1)) />
             </svg>
             <div aria-hidden="true">{message}</div>
-            <button class=part(|it| if it.is_at_cut { "you at-cut" } else { "you" }.to_owned()) data-do="you" data-word="client"
+            <button class=part(|it| if it.is_at_cut { "you at-cut" } else { "you" }.to_owned()) node_ref=button data-do="you" data-word="client"
                 aria-label=part(|it| it.name.clone()) title=part(|it| it.name.clone())
                 on:click=click on:keydown=key on:pointerdown=widgets::on(press)
                 on:pointermove=widgets::on(move |event: PointerEvent| drag(&event, dragged))
                 on:pointerup=release(true) on:pointercancel=release(false)>"You"</button>
-            <span class="you-state">{part(|it| match it.talk.tries {
-                0 => String::new(),
-                1 => "waiting".to_owned(),
-                tries => format!("{tries} tries"),
-            })}</span>
+            <ol class=part(|it| if it.place.1 > ASPECT * 0.7 { "tickets above" } else { "tickets" }.to_owned())
+                aria-label="Your requests without an answer">{tickets}</ol>
         </div>
     }
 }
 
-fn look(app: &App, place: Point) -> Look {
-    let (beside, talk) = (app.your_node(), app.your_talk());
-    let cluster = app.shown();
+/// Returns the tickets. If they are too many, a number stands for those in the middle, so the last click always shows.
+fn ticket_views(tickets: &[(Ticket, bool)]) -> Vec<Item> {
+    let view = |key: u32, class: &'static str, words: String| {
+        item(
+            format!("{key} {class} {words}"),
+            move || view! { <li class=class>{words}</li> },
+        )
+    };
+    let mut all = Vec::from_iter(tickets.iter().map(|(ticket, is_here)| {
+        let class = match (is_here, ticket.is_in_line) {
+            (false, _) => "elsewhere",
+            (true, true) => "in-line",
+            (true, false) => "",
+        };
+        view(ticket.id.0, class, ticket.name.clone())
+    }));
+    if tickets.len() > TICKETS_SHOWN {
+        all.swap(TICKETS_SHOWN - 1, tickets.len() - 1);
+        all.truncate(TICKETS_SHOWN);
+        all[TICKETS_SHOWN - 2] = view(0, "more", format!("+{}", tickets.len() + 1 - TICKETS_SHOWN));
+    }
+    all
+}
+
+fn look(screen: &Screen, place: Point) -> Look {
+    let (viewpoint, talk) = (screen.viewpoint(), screen.talk());
+    let beside = screen.cluster.node_at_place(viewpoint.place);
+    let cluster = screen.cluster;
     let (count, is_at_cut) = (cluster.nodes().count(), !cluster.sides().is_empty());
     let (x, y) = centre_of(talk.node.unwrap_or(beside), count);
     let edge = 1.3 * node_radius(count) / Math::hypot(place.0 - x, place.1 - y).max(0.01);
@@ -149,14 +190,28 @@ fn look(app: &App, place: Point) -> Look {
         place,
         end: (x + (place.0 - x) * edge, y + (place.1 - y) * edge),
         talk,
+        tickets: viewpoint
+            .tickets
+            .into_iter()
+            .map(|ticket| {
+                let is_here = ticket.beside.is_none_or(|id| cluster.side_of(beside).contains(&id));
+                (ticket, is_here)
+            })
+            .collect(),
     }
 }
 
 /// Returns the place of *You*, if the ring is shown: beside their node, on its side of each wall, and clear of nodes and labels.
-fn free_place(app: &App) -> Option<Point> {
-    let width = |selector| Some(f64::from(browser::find(selector)?.client_width())).filter(|width| *width > 0.0);
-    let stage_px = width(".ring-stage")?;
-    let (beside, cluster, space_px) = (app.your_node(), app.shown(), width(".ring-space")?);
+fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
+    let ring = you
+        .closest(".ring-stage")
+        .ok()?
+        .filter(|ring| ring.client_width() > 0)?;
+    let (stage_px, space_px) = (
+        f64::from(ring.client_width()),
+        f64::from(ring.parent_element()?.client_width()),
+    );
+    let (cluster, beside) = (screen.cluster, screen.cluster.node_at_place(screen.viewpoint().place));
     let count = cluster.nodes().count();
     let wanted = place_beside(
         beside,
@@ -165,7 +220,6 @@ fn free_place(app: &App) -> Option<Point> {
         (space_px / 2.0 - MARGIN_PX) / stage_px,
     );
     // The button has no size while it is hidden.
-    let you = browser::find("[data-do=you]")?;
     let half = |px: i32| f64::from(px.max(BUTTON_PX_MIN)) / 2.0;
     let half = (half(you.offset_width()), half(you.offset_height()));
     let (walls, in_parts) = (walled_groups(&cluster.sides(), count), |(x, y): Point| {
@@ -175,7 +229,7 @@ fn free_place(app: &App) -> Option<Point> {
         let is_in_sight = (x - stage_px / 2.0).abs() + half.0 < space_px / 2.0 && y > 0.0 && y < stage_px * ASPECT;
         is_in_sight && (walls.iter()).all(|wall| wall.has_outside(in_parts((x, y))) == wall.has_outside(wanted))
     };
-    let mut room = Room::around(".node, .node-term, .node-caption, .side-size");
+    let mut room = Room::around(&ring, ".node, .node-term, .node-caption, .side-size");
     let free = room.take(
         (wanted.0 * stage_px, wanted.1 * stage_px),
         half,

@@ -8,6 +8,7 @@ use crate::control::browser;
 use crate::control::language::translated;
 use crate::state::glossary::words;
 use crate::state::panel::is_own_name;
+use crate::state::stage::player::Command;
 use crate::views::common::widgets::{act, clock, flag, text};
 
 /// The left half says what is shown, the right half is the button.
@@ -29,7 +30,7 @@ pub(crate) fn ModePill() -> impl IntoView {
         if !app.shows_past() {
             return app.request(Request::Step { later: false });
         }
-        app.show_present();
+        app.command(Command::ShowPresent);
     });
     app().on_frame(name_document);
     view! {

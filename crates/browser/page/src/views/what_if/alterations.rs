@@ -9,6 +9,7 @@ use web_sys::Event;
 
 use crate::control::app::app;
 use crate::control::browser;
+use crate::state::stage::player::Command;
 use crate::state::what_if::alterations::{Choice, Offer, consequence};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, act, item, text};
@@ -38,7 +39,7 @@ pub(crate) fn open(node: NodeId) {
     opening().returns.set(!app.shows_past());
     app.request(Request::Play(None));
     if app.shown_run() == LIVE || app.slowed().is_some() {
-        app.look_at_run(app.shown_run(), app.shown_at());
+        app.command(Command::LookAt(app.shown_run(), app.shown_at()));
     }
     opening().node.set(Some(node));
     dialog::open(DIALOG);
@@ -63,7 +64,7 @@ pub(crate) fn AlterDialog() -> impl IntoView {
     let closed = widgets::on(move |_: Event| {
         node.set(None);
         if returns.get_untracked() {
-            app().show_present();
+            app().command(Command::ShowPresent);
         }
     });
     view! {

@@ -1,8 +1,7 @@
 //! Plays an episode beside its what-if, sentence by sentence, and ends with their difference.
 
-mod picture;
+mod stage;
 
-use leptos::html::Canvas;
 use leptos::prelude::*;
 use page_protocol::LIVE;
 use raft_core::NodeId;
@@ -14,11 +13,13 @@ use web_sys::KeyboardEvent;
 use crate::control::app::app;
 use crate::control::browser::{self, site_files};
 use crate::control::language::translated;
+use crate::control::layout::Layout;
 use crate::control::what_if::episodes::ask;
 use crate::state::inspector::selection::SideTab;
 use crate::state::rules;
 use crate::views::asking::what_if_button;
 use crate::views::common::dialog;
+use crate::views::common::screen::Slide;
 use crate::views::common::widgets::{self, act, item, list, text};
 use crate::views::share::episode_link;
 use crate::views::stage::lit_sentence;
@@ -78,7 +79,8 @@ struct Player {
     /// When the step began, in wall milliseconds.
     since_ms: RwSignal<f64>,
     timer: RwSignal<Option<u32>>,
-    canvases: [NodeRef<Canvas>; 2],
+    /// Fires in each frame.
+    frame: Trigger,
 }
 
 thread_local! {
@@ -116,6 +118,8 @@ pub(crate) async fn open(passage: Passage, change: Change) {
                 pair,
             }));
             dialog::open(DIALOG);
+            // The stages need the styles of this layout, and the dialog covers the whole page.
+            Layout::Simple.apply();
             player().go(0, !browser::prefers_reduced_motion());
         }
         Err(why) => app().notify(why),
@@ -171,23 +175,49 @@ impl Player {
         self.go(self.step.get_untracked().saturating_add_signed(by), false);
     }
 
-    fn paint(self) {
-        let Some(subject) = &*self.subject.read_untracked() else {
-            return;
+    /// Returns how far the messages of this step have moved, from 0 to 1.
+    fn motion(self) -> f64 {
+        ((browser::wall_ms() - self.since_ms.get_untracked()) / MOTION_MS).min(1.0)
+    }
+
+    fn draw(self) {
+        if self.subject.read_untracked().is_some() {
+            self.frame.notify();
+            if self.motion() < 1.0 {
+                browser::next_frame(|| app().touch());
+            }
+        }
+    }
+
+    /// Returns the stage of a side, while the dialog is open.
+    fn stage(self, side: usize) -> Option<AnyView> {
+        let shown = move || {
+            self.look(|subject| {
+                let (_, lit, still) = subject.at(side, self.step.get());
+                Some(Slide {
+                    cluster: still.cluster(),
+                    still: still.clone(),
+                    lit,
+                    is_calm: self.is_at_end(),
+                })
+            })
         };
-        let (step, passed) = (
-            self.step.get_untracked(),
-            (browser::wall_ms() - self.since_ms.get_untracked()) / MOTION_MS,
-        );
-        for (side, canvas) in self.canvases.iter().filter_map(GetUntracked::get_untracked).enumerate() {
-            let (_, lit, still) = subject.at(side, step);
-            let moves = step < subject.pair.tracks[side].len() && !browser::prefers_reduced_motion();
-            let motion = (step < subject.last_step()).then_some(if moves { passed.min(1.0) } else { 1.0 });
-            picture::paint(&canvas, still, lit, motion);
-        }
-        if passed < 1.0 {
-            browser::next_frame(|| app().touch());
-        }
+        self.subject.track();
+        let slide = RwSignal::new(untrack(shown)?);
+        Effect::new(move || {
+            if let Some(next) = shown() {
+                slide.set(next);
+            }
+        });
+        let moves =
+            move || self.look(|it| self.step.get() < it.pair.tracks[side].len()) && !browser::prefers_reduced_motion();
+        Some(stage::stage(
+            slide,
+            on_frame,
+            move || {
+                if moves() { self.motion() } else { 1.0 }
+            },
+        ))
     }
 
     /// Shows the end of the what-if on the stage, as a branch.
@@ -231,7 +261,7 @@ impl Player {
         view! {
             <section>
                 <h3><span>{title}</span><small>{label}</small></h3>
-                <div class="pair-picture"><canvas node_ref=self.canvases[side] aria-hidden="true"></canvas></div>
+                <div class="pair-picture">{move || self.stage(side)}</div>
                 <div class="pair-sentence" aria-live="polite">{move || lit_sentence(said.get())}</div>
             </section>
         }
@@ -239,8 +269,23 @@ impl Player {
     }
 }
 
+/// Calls `draw` in each frame, as long as the present view exists.
+fn on_frame(draw: Box<dyn Fn()>) {
+    Effect::new(move || {
+        player().frame.track();
+        untrack(&draw);
+    });
+}
+
+/// Call this before the dialog closes, so that the focus can return to its element.
+fn restore_layout() {
+    app().signals.layout.get_untracked().apply();
+    app().touch();
+}
+
 /// Returns to the stage.
 fn close() {
+    restore_layout();
     dialog::close(DIALOG);
     if app().is_simple() {
         app().signals.side_tab.set(SideTab::Console);
@@ -273,7 +318,7 @@ fn follow_links() {
 #[component]
 pub(crate) fn SideBySide() -> impl IntoView {
     let player = player();
-    app().on_frame(move || player.paint());
+    app().on_frame(move || player.draw());
     follow_links();
     let ending = list(Box::new(move || {
         let lines =
@@ -299,13 +344,15 @@ pub(crate) fn SideBySide() -> impl IntoView {
     let closed = widgets::on(move |_: web_sys::Event| {
         player.set_playing(false);
         player.subject.set(None);
+        restore_layout();
     });
     let another = act(|| {
+        restore_layout();
         dialog::close(DIALOG);
         what_if_button::open();
     });
     view! {
-        <dialog id=DIALOG aria-label="What if…" on:keydown=key on:close=closed>
+        <dialog id=DIALOG aria-label="What if…" on:keydown=key on:cancel=widgets::on(|_: web_sys::Event| restore_layout()) on:close=closed>
             {player.side(0)}{player.side(1)}
             <p class="pair-ending" role="status">{ending}</p>
             <div class="pair-controls">

@@ -1,10 +1,12 @@
-//! Checks that the story names causes, and tells each result under the action that it belongs to.
+//! Checks that the story names causes, and tells each result when it comes.
 
 use std::collections::BTreeSet;
 
-use node::client::Failure;
+use page::state::stage::live_story::Input;
 use raft_core::{Duration, Feature, Features, NodeId, Timing};
-use story::{Action, Claim, Episode, Headline, Suggestion, headline};
+use story::journal::{Action, ActionId, Author, Record};
+use story::{Act, Claim, Episode, Headline, Suggestion, headline};
+use trace::ClientEvent;
 
 use super::golden::{calm, follow};
 use super::reading::{last_action, push, with_an_item};
@@ -27,7 +29,7 @@ fn follower(stage: &Stage, places: u8) -> NodeId {
 }
 
 #[test]
-fn a_push_ends_under_its_own_heading_if_a_follower_crashes_or_starts_meanwhile() {
+fn a_push_gets_its_ending_if_a_follower_crashes_or_starts_meanwhile() {
     for (late_ms, pause_ms) in [(0, 0), (0, 10), (40, 0), (40, 10), (90, 0)] {
         let (scenario, late) = (calm(5, Features::default()), Duration::from_millis(late_ms));
         let mut stage = Stage::new(
@@ -41,25 +43,17 @@ fn a_push_ends_under_its_own_heading_if_a_follower_crashes_or_starts_meanwhile()
         follow(&mut stage, &Suggestion::Push);
         let id = follower(&stage, 1);
         for (item, action, summary) in [
-            (7, Action::Crash(id), "Nothing is lost: 42 and 7 are on four nodes."),
-            (
-                36,
-                Action::Start(id),
-                "Nothing is lost: 42, 7 and 36 are on five nodes.",
-            ),
+            (7, Act::Crash(id), "Nothing is lost: 42 and 7 are on four nodes."),
+            (36, Act::Start(id), "Nothing is lost: 42, 7 and 36 are on five nodes."),
         ] {
             stage.act(push(item));
             stage.run(Duration::from_millis(pause_ms));
             stage.act([action]);
             stage.run(REST);
-            let [.., own, other] = stage.story.episodes() else {
-                panic!("too few episodes")
-            };
-            let (own, other) = (text(own), text(other));
-            assert!(own.ends_with(&format!("“push {item}” is done.")), "{late}: {own}");
+            let story = text(last_action(stage.story()));
             assert!(
-                !other.contains("is done") && other.ends_with(summary),
-                "{late}: {other}"
+                story.contains(&format!("“push {item}” is done.")) && story.ends_with(summary),
+                "{late}: {story}"
             );
         }
         assert_eq!(stage.errors, [""; 0]);
@@ -67,33 +61,28 @@ fn a_push_ends_under_its_own_heading_if_a_follower_crashes_or_starts_meanwhile()
 }
 
 #[test]
-fn a_push_also_ends_under_its_own_heading_if_its_leader_crashes() {
+fn a_push_also_gets_its_ending_if_its_leader_crashes() {
     with_an_item(5, |stage, _| {
         stage.act(push(7));
-        let number = last_action(&stage.story).number;
-        stage.act([Action::Crash(leader(stage))]);
+        stage.act([Act::Crash(leader(stage))]);
         stage.run(Duration(2 * REST.0));
-        let own = text(stage.story.episode(number).unwrap());
-        assert!(own.ends_with("Later, 7 is committed. Your push is done."), "{own}");
+        let own = text(last_action(stage.story()));
+        assert!(own.contains(" is done."), "{own}");
     });
 }
 
 #[test]
-fn a_push_that_has_waited_ends_under_its_own_heading_as_a_later_one() {
+fn a_push_that_has_waited_gets_its_ending_when_the_majority_returns() {
     with_an_item(5, |stage, seed| {
         let down = [1, 2, 3].map(|places| follower(stage, places));
-        stage.act(down.map(Action::Crash));
+        stage.act(down.map(Act::Crash));
         stage.run(Duration(2 * REST.0));
         stage.act(push(7));
-        let number = last_action(&stage.story).number;
         stage.run(Duration(2 * REST.0));
-        stage.act(down.map(Action::Start));
+        stage.act(down.map(Act::Start));
         stage.run(Duration(2 * REST.0));
-        let own = text(stage.story.episode(number).unwrap());
-        assert!(
-            own.ends_with("Later, 7 is committed. Your push is done."),
-            "seed {seed}: {own}"
-        );
+        let own = text(last_action(stage.story()));
+        assert!(own.contains(" is done."), "seed {seed}: {own}");
     });
 }
 
@@ -109,17 +98,17 @@ fn slow_votes_are_named_and_the_suggested_timers_bring_a_leader() {
         follow(stage, &Suggestion::LengthenTimers(2_000));
         stage.run_until(Duration(60 * REST.0), leads);
         stage.set_timing(Timing::default());
-        stage.act([Action::Crash(leader(stage))]);
-        stage.run_until(Duration(30 * REST.0), |stage| !stage.story.is_open());
-        let story = text(last_action(&stage.story));
+        stage.act([Act::Crash(leader(stage))]);
+        stage.run_until(Duration(30 * REST.0), |stage| !stage.story().is_open());
+        let story = text(last_action(stage.story()));
         let cause = "No leader yet: votes need 2000 ms to return, but the timeout is 300 ms.";
         assert!(story.ends_with(cause), "seed {seed}: {story}");
-        let next = stage.story.suggestion(&stage.cluster).unwrap();
+        let next = stage.story().suggestion(&stage.cluster).unwrap();
         assert_eq!(next, Suggestion::LengthenTimers(2_000));
         check_texts(&BTreeSet::from([cause.to_owned(), next.label(), next.question()]));
 
         follow(stage, &next);
-        assert_ne!(stage.story.suggestion(&stage.cluster), Some(next));
+        assert_ne!(stage.story().suggestion(&stage.cluster), Some(next));
         stage.run_until(Duration(60 * REST.0), leads);
         assert!(leads(stage), "seed {seed}");
         assert_eq!(stage.errors, [""; 0], "seed {seed}");
@@ -129,16 +118,23 @@ fn slow_votes_are_named_and_the_suggested_timers_bring_a_leader() {
 #[test]
 fn an_episode_waits_for_its_call_while_earlier_ones_are_answered() {
     with_an_item(1, |stage, _| {
-        let (story, began) = (&mut stage.story, stage.world.now());
-        let line: Vec<u32> = (0..10)
-            .flat_map(push)
-            .map(|action| story.begin(began, action, &stage.cluster))
-            .collect();
-        for (turn, episode) in (1..10).zip(line) {
-            let now = began + Duration::from_millis(200 * turn);
-            story.answered(episode, now, &Ok(ftqueue::Answer::Pushed));
-            story.update(now, &stage.cluster, &Timing::default());
-            assert!(story.is_open(), "after {turn} answers");
+        let call = |act| Action::new(ActionId(0), Author::Person, act);
+        let line = Vec::from_iter(
+            (0..10)
+                .flat_map(push)
+                .map(|act| (stage.live.act(stage.world.now(), call(act.clone())), call(act))),
+        );
+        stage.live.end_gesture();
+        for (turn, (id, action)) in (1..10).zip(line) {
+            let now = stage.world.now() + Duration::from_millis(200 * turn);
+            for record in [
+                Record::Begun(id, 9, action.call().unwrap().clone()),
+                Record::Client(9, ClientEvent::Returned(Ok(ftqueue::Answer::Pushed))),
+            ] {
+                stage.live.take(now, Input::Record(record));
+            }
+            stage.live.teller.tell_before(now + Duration(1));
+            assert!(stage.story().is_open(), "after {turn} answers");
         }
     });
 }
@@ -149,7 +145,7 @@ fn a_split_vote_is_told() {
     with_an_item(60, |stage, seed| {
         let term = stage.cluster.term().0 + 1;
         follow(stage, &Suggestion::CrashLeader(leader(stage)));
-        let story = text(last_action(&stage.story));
+        let story = text(last_action(stage.story()));
         let is_split = stage.cluster.term().0 > term;
         assert_eq!(story.contains("had no winner."), is_split, "seed {seed}: {story}");
         splits += usize::from(is_split);
@@ -163,7 +159,7 @@ fn a_node_that_has_missed_ten_pushes_shows_the_gap_and_gets_them() {
         let id = follower(stage, 1);
         follow(stage, &Suggestion::Crash(id));
         assert_eq!(
-            stage.story.suggestion(&stage.cluster),
+            stage.story().suggestion(&stage.cluster),
             Some(Suggestion::PushMany(id, 10))
         );
         for item in 0..10 {
@@ -171,14 +167,14 @@ fn a_node_that_has_missed_ten_pushes_shows_the_gap_and_gets_them() {
             stage.run(Duration::from_millis(if item % 2 == 0 { 1 } else { 200 }));
             if item == 1 {
                 assert_eq!(
-                    stage.story.suggestion(&stage.cluster),
+                    stage.story().suggestion(&stage.cluster),
                     Some(Suggestion::PushMany(id, 8))
                 );
             }
         }
-        assert_eq!(stage.story.suggestion(&stage.cluster), Some(Suggestion::Start(id)));
+        assert_eq!(stage.story().suggestion(&stage.cluster), Some(Suggestion::Start(id)));
         follow(stage, &Suggestion::Start(id));
-        let story = text(last_action(&stage.story));
+        let story = text(last_action(stage.story()));
         let how = format!("So the leader finds the gap. {id} has caught up. The leader sent the 10 pushes that");
         assert!(story.contains(&how), "seed {seed}: {story}");
     });
@@ -190,13 +186,13 @@ fn a_second_leader_is_told_with_the_reason_why_it_is_harmless() {
     with_an_item(20, |stage, _| {
         stage.act(split(&stage.cluster, &[leader(stage), follower(stage, 1)]));
         stage.run(REST);
-        for told in &last_action(&stage.story).sentences {
+        for told in &last_action(stage.story()).sentences {
             if let Claim::StillBelieves { .. } = told.claim {
                 assert!(told.claim.to_string().ends_with("it can commit nothing."));
                 believers += 1;
             }
         }
-        assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+        assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
     });
     assert!(believers > 0);
 }
@@ -204,15 +200,19 @@ fn a_second_leader_is_told_with_the_reason_why_it_is_harmless() {
 #[test]
 fn a_lost_majority_names_its_rule_and_a_call_that_is_given_up_is_no_answer() {
     with_an_item(1, |stage, _| {
-        stage.act([1, 2, 3].map(|places| Action::Crash(follower(stage, places))));
-        assert!(text(last_action(&stage.story)).ends_with("The cluster waits: at most 2 may fail."));
-        assert!(text(last_action(&stage.story)).contains("3 of 5 nodes, and also 3 of 4."));
+        stage.act([1, 2, 3].map(|places| Act::Crash(follower(stage, places))));
+        assert!(text(last_action(stage.story())).ends_with("The cluster waits: at most 2 may fail."));
+        assert!(text(last_action(stage.story())).contains("3 of 5 nodes, and also 3 of 4."));
         stage.act(push(7));
         stage.run(REST);
-        let (number, now) = (last_action(&stage.story).number, stage.world.now());
-        stage.story.answered(number, now, &Err(Failure::OutcomeUnknown));
-        stage.story.update(now, &stage.cluster, &Timing::default());
-        assert_eq!(stage.story.episodes().last().unwrap().title, "request given up");
+        stage.act([Act::GiveUp]);
+        let last = last_action(stage.story());
+        assert_eq!(last.heading, "You gave up");
+        assert!(
+            matches!(last.sentences[0].claim, Claim::Answered { result: Err(_), .. }),
+            "{last:?}"
+        );
+        check_texts(&stage.texts);
     });
 }
 
@@ -228,4 +228,15 @@ fn the_headline_counts_rivals_and_says_when_only_a_missing_rule_lets_a_node_lead
         ]
     );
     check_texts(&details.into());
+}
+
+#[test]
+fn an_episode_waits_for_its_call_while_a_busy_page_creates_the_queue() {
+    with_an_item(1, |stage, _| {
+        let [act] = push(7);
+        stage.live.take(stage.world.now(), Input::Act(Author::Person, act));
+        stage.live.end_gesture();
+        stage.run(Duration(10 * REST.0));
+        assert!(stage.story().is_open());
+    });
 }

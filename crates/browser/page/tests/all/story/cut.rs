@@ -1,10 +1,7 @@
 //! Calls on the two sides of a cut.
 
-use ftqueue::QueueId;
-use page::state::stage::queue_items::coming_queue;
 use raft_core::{Duration, Instant, NodeId};
-use story::client_talks::Exchange;
-use story::{Action, Claim, Suggestion};
+use story::Suggestion;
 
 use super::reading::{last_action, push, with_an_item};
 use super::slow_motion::REST;
@@ -27,7 +24,7 @@ fn push_beside(stage: &mut Stage, id: NodeId, item: i64) {
 /// Lets the last action end, and returns its heading and sentences.
 fn told(stage: &mut Stage) -> String {
     stage.run(Duration(2 * REST.0));
-    let episode = last_action(&stage.story);
+    let episode = last_action(stage.story());
     let sentences = episode.sentences.iter().map(|told| format!(" {}", told.claim));
     format!("{}:{}", episode.heading, sentences.collect::<String>())
 }
@@ -40,12 +37,12 @@ fn items<'a>(stage: &'a Stage, id: NodeId) -> &'a [i64] {
 fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
     with_an_item(30, |stage, seed| {
         let (old, other) = cut(stage);
-        let next = |stage: &Stage, id| stage.story.suggestion_at_cut(&stage.cluster, id);
+        let next = |stage: &Stage, id| stage.story().suggestion_at_cut(&stage.cluster, id);
         assert_eq!(next(stage, old), Some(Suggestion::Push));
 
         push_beside(stage, old, 7);
         let story = told(stage);
-        let waiting = last_action(&stage.story).number;
+        assert_eq!(stage.live.journal.viewpoint(Instant::NEVER).tickets[0].name, "push 7");
         let start = format!(
             "You pushed 7 on the small side: {old} stores 7 and sends copies. {old} reaches only 2 of 5 nodes. It cannot commit 7."
         );
@@ -82,12 +79,8 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
             rest.ends_with("42, 19 and 7 are on five nodes."),
             "seed {seed}: {story}"
         );
-        let ending = stage.story.episode(waiting).unwrap().sentences.last().unwrap();
-        assert!(
-            matches!(ending.claim, Claim::Answered { .. }),
-            "seed {seed}: {ending:?}"
-        );
-        assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+        assert_eq!(stage.live.journal.viewpoint(Instant::NEVER).tickets, []);
+        assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
         check_texts(&stage.texts);
     });
 }
@@ -109,7 +102,7 @@ fn the_overwrite_is_also_told_if_the_repair_comes_before_the_second_push_is_done
             story.contains("overwrites 7") && story.contains("You sent it again."),
             "seed {seed}: {story}"
         );
-        assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+        assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
     });
 }
 
@@ -119,39 +112,9 @@ fn a_push_on_the_small_side_is_done_later_even_if_the_next_click_cut_its_episode
         let (old, _) = cut(stage);
         told(stage);
         push_beside(stage, old, 19);
-        let short = last_action(&stage.story).number;
         stage.act(repair(&stage.cluster));
-        told(stage);
-        let ending = stage.story.episode(short).unwrap().sentences.last().unwrap();
-        assert_eq!(
-            ending.claim.to_string(),
-            "Later, 19 is committed. Your push is done.",
-            "seed {seed}"
-        );
-    });
-}
-
-#[test]
-fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
-    with_an_item(1, |stage, _| {
-        let coming_beside = |stage: &Stage, place| {
-            coming_queue(&stage.cluster, stage.story.episodes(), place, None, |label| label.0 > 7).map(|(_, qid)| qid)
-        };
-        let coming = |stage: &Stage, at| coming_beside(stage, (at, NodeId(1)));
-        assert_eq!(coming(stage, Instant::NEVER), None);
-        for (line, qid) in [("create_queue 8", 2), ("push 2 5", 2), ("create_queue 9", 3)] {
-            stage.act([Action::Call(line.parse().unwrap())]);
-            assert_eq!(coming(stage, Instant::NEVER), Some(QueueId(qid)), "{line}");
-        }
-        assert_eq!(coming(stage, Instant(0)), None);
-        told(stage);
-        assert_eq!(coming(stage, Instant::NEVER), None);
-
-        let (old, other) = cut(stage);
-        stage.beside = Some(old);
-        stage.act([Action::Call("create_queue 10".parse().unwrap())]);
-        let on_each_side = [old, other].map(|id| coming_beside(stage, (Instant::NEVER, id)));
-        assert_eq!(on_each_side, [Some(QueueId(4)), None]);
+        let story = told(stage);
+        assert!(story.contains("“push 19” is done."), "seed {seed}: {story}");
     });
 }
 
@@ -163,36 +126,5 @@ fn after_the_old_leader_has_stepped_down_the_story_says_why_nobody_takes_a_push(
         push_beside(stage, old, 7);
         let why = "You pushed 7 on the small side: No leader here takes “push 7”: 2 of 5 nodes cannot elect one.";
         assert_eq!(told(stage), why, "seed {seed}");
-    });
-}
-
-#[test]
-fn many_redirections_and_retries_are_one_sentence_each() {
-    with_an_item(1, |stage, _| {
-        let (old, _) = cut(stage);
-        told(stage);
-        let leader = stage.cluster.leader().map(|leader| leader.id);
-        push_beside(stage, old, 7);
-        let (episode, now) = (last_action(&stage.story).number, stage.world.now());
-        for tries in 1..=4 {
-            for exchange in [
-                Exchange::Request("push 7".to_owned(), tries),
-                Exchange::Redirection(leader),
-            ] {
-                stage.story.note_exchange(episode, now, old, &exchange, &stage.cluster);
-            }
-            let later = now + Duration::from_millis(if tries == 4 { 100 } else { 0 });
-            stage.story.update(later, &stage.cluster, &raft_core::Timing::default());
-        }
-        let claims = || last_action(&stage.story).sentences.iter().map(|told| &told.claim);
-        assert!(matches!(
-            claims().collect::<Vec<_>>()[..],
-            [
-                Claim::Redirects { .. },
-                Claim::Retried { tries: 4, .. },
-                Claim::Stranded { .. }
-            ]
-        ));
-        check_texts(&claims().map(Claim::to_string).collect());
     });
 }

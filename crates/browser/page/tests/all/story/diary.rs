@@ -31,7 +31,7 @@ impl State {
 
 /// A call of the person.
 pub(super) struct Called {
-    pub(super) episode: u32,
+    pub(super) id: story::journal::ActionId,
     pub(super) at: Instant,
     pub(super) operation: Operation,
     /// The node on whose side it began.

@@ -12,7 +12,7 @@ use node::protocol::AdminRequest;
 use raft_core::{Change, Duration, Feature, Features, NodeId, Standing, Timing};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
 use story::diagnosis::best_log;
-use story::{Action, Suggestion, headline};
+use story::{Act, Suggestion, headline};
 
 use super::stage::{Sight, Stage, isolation, repair, start_all};
 
@@ -51,8 +51,8 @@ pub(super) fn calm(nodes: u8, features: Features) -> Scenario {
 
 /// Does what the page does for a suggestion, and waits until the story rests.
 pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
-    let change = |id, goal| vec![Action::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)))];
-    let call = |write| vec![Action::Call(Operation::Write(write))];
+    let change = |id, goal| vec![Act::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)))];
+    let call = |write| vec![Act::Call(Operation::Write(write))];
     let qid = QueueId(1);
     let actions = match *suggestion {
         Suggestion::Push => {
@@ -70,8 +70,8 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             call(Write::Push { qid, item: 0 })
         }
         Suggestion::Pop => call(Write::Pop { qid }),
-        Suggestion::CrashLeader(id) | Suggestion::Crash(id) => vec![Action::Crash(id)],
-        Suggestion::Start(id) => vec![Action::Start(id)],
+        Suggestion::CrashLeader(id) | Suggestion::Crash(id) => vec![Act::Crash(id)],
+        Suggestion::Start(id) => vec![Act::Start(id)],
         Suggestion::StartAll => start_all(&stage.cluster),
         Suggestion::Isolate(id) => isolation(&stage.cluster, id),
         Suggestion::Disturb { node, pre_vote } => {
@@ -79,19 +79,19 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             isolation(&stage.cluster, node)
         }
         Suggestion::RepairAll => repair(&stage.cluster),
-        Suggestion::Resume(id) => vec![Action::SetPaused(id, false)],
+        Suggestion::Resume(id) => vec![Act::SetPaused(id, false)],
         Suggestion::AddNode | Suggestion::AddAnother(_) => {
             change(NodeId(stage.cluster.nodes().count() as u8 + 1), Standing::Voter)
         }
         Suggestion::RemoveLeader(id) => change(id, Standing::Outside),
-        Suggestion::Transfer(id) => vec![Action::Admin(AdminRequest::TransferLeadership(Some(id)))],
-        Suggestion::Wipe(id) => vec![Action::Wipe(id)],
+        Suggestion::Transfer(id) => vec![Act::Admin(AdminRequest::TransferLeadership(Some(id)))],
+        Suggestion::Wipe(id) => vec![Act::Wipe(id)],
         Suggestion::LengthenTimers(round_trip_ms) => {
             let mut settings = page::state::settings::Settings::default();
             settings.fit_timers(round_trip_ms);
             stage.set_timing(settings.timing());
-            let first = best_log(&stage.cluster).map(Action::FireTimer);
-            [Action::Set(settings.as_told()[1])].into_iter().chain(first).collect()
+            let first = best_log(&stage.cluster).map(Act::FireTimer);
+            [Act::Set(settings.as_told()[1])].into_iter().chain(first).collect()
         }
         Suggestion::ChangeSides | Suggestion::Learn => Vec::new(),
     };
@@ -163,37 +163,37 @@ impl Runner for Script {
             }
             .ok_or("no such node")
         };
-        let change = |id, goal| Action::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
+        let change = |id, goal| Act::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
         let actions = match command.name.as_str() {
-            "crash" => vec![Action::Crash(node()?)],
+            "crash" => vec![Act::Crash(node()?)],
             "start" => start_all(cluster),
-            "wipe" => vec![Action::Wipe(node()?)],
-            "pause" => vec![Action::SetPaused(node()?, true)],
-            "resume" => vec![Action::SetPaused(node()?, false)],
-            "fire" => vec![Action::FireTimer(node()?)],
+            "wipe" => vec![Act::Wipe(node()?)],
+            "pause" => vec![Act::SetPaused(node()?, true)],
+            "resume" => vec![Act::SetPaused(node()?, false)],
+            "fire" => vec![Act::FireTimer(node()?)],
             "isolate" => isolation(cluster, node()?),
-            "cut" => vec![Action::Link {
+            "cut" => vec![Act::Link {
                 from: leader.ok_or("no leader")?,
                 to: node()?,
                 cut: true,
             }],
-            "recover" => vec![Action::Recover],
+            "recover" => vec![Act::Recover],
             "repair" => repair(cluster),
             "add" => vec![change(node()?, Standing::Voter)],
             "remove" => vec![change(node()?, Standing::Outside)],
-            "transfer" => vec![Action::Admin(AdminRequest::TransferLeadership(Some(node()?)))],
-            "call" => vec![Action::Call(node::command_line::parse(word)?)],
+            "transfer" => vec![Act::Admin(AdminRequest::TransferLeadership(Some(node()?)))],
+            "call" => vec![Act::Call(node::command_line::parse(word)?)],
             "wait" => {
                 stage.run(Duration::from_millis(word.parse()?));
                 Vec::new()
             }
             "hide" => {
                 stage.run(REST);
-                self.shown = stage.story.episodes().last().map_or(0, |episode| episode.number);
+                self.shown = stage.story().episodes().last().map_or(0, |episode| episode.number);
                 Vec::new()
             }
             "accept" => {
-                follow(stage, &stage.story.suggestion(cluster).ok_or("no suggestion")?);
+                follow(stage, &stage.story().suggestion(cluster).ok_or("no suggestion")?);
                 Vec::new()
             }
             _ => return Err("no such command".into()),
@@ -205,11 +205,11 @@ impl Runner for Script {
     fn end_block(&mut self, _: &Block) -> Result<String, Box<dyn Error>> {
         let stage = self.stage.as_mut().ok_or("no cluster")?;
         stage.run(REST);
-        stage.run_until(Duration(5 * REST.0), |stage| !stage.story.is_open());
+        stage.run_until(Duration(5 * REST.0), |stage| !stage.story().is_open());
         assert_eq!(stage.errors, [""; 0]);
         let mut text = String::new();
         for episode in stage
-            .story
+            .story()
             .episodes()
             .iter()
             .filter(|episode| episode.number > self.shown)
@@ -225,10 +225,10 @@ impl Runner for Script {
                 writeln!(text, "{:>5}  {}", ms(sentence.at), sentence.claim)?;
             }
         }
-        self.shown = stage.story.episodes().last().map_or(0, |episode| episode.number);
+        self.shown = stage.story().episodes().last().map_or(0, |episode| episode.number);
         let headline = headline(&stage.cluster);
         writeln!(text, "{}", format!("= {headline}. {}", headline.detail()).trim_end())?;
-        if let Some(next) = stage.story.suggestion(&stage.cluster) {
+        if let Some(next) = stage.story().suggestion(&stage.cluster) {
             writeln!(
                 text,
                 "{}",

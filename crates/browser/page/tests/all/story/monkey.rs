@@ -6,13 +6,13 @@ mod simulated_page;
 use std::collections::BTreeSet;
 
 use page::state::stage::pace::Pacer;
-use page::state::stage::player::Surroundings;
+use page::state::stage::player::{Command, Surroundings};
 use page_protocol::{LIVE, RunId};
 use raft_core::{Features, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use story::cluster::Cluster;
-use story::{Action, Episode, Place, Sentence, Suggestion, Tempo};
+use story::{Act, Episode, Place, Sentence, Suggestion, Tempo};
 
 use self::simulated_page::Page;
 use super::Dice;
@@ -250,7 +250,7 @@ impl Monkey<'_> {
         self.goal = match next {
             Move::Crash => self.act(&|cluster| {
                 let node = cluster.node(leader_or_any(cluster)).filter(|node| node.runs());
-                node.map(|node| Action::Crash(node.id)).into_iter().collect()
+                node.map(|node| Act::Crash(node.id)).into_iter().collect()
             })?,
             Move::Start => self.act(&start_all)?,
             Move::Push => self.act(&|_| push(id.0.into()).to_vec())?,
@@ -271,7 +271,7 @@ impl Monkey<'_> {
             }
             Move::Skip => {
                 player.slowed()?;
-                player.skip_slow_motion();
+                player.command(Command::Skip);
                 is_replaying.then_some(of_shown_run)
             }
             Move::ChangePace => {
@@ -282,17 +282,17 @@ impl Monkey<'_> {
                 is_skipped.then_some(of_shown_run).or(self.goal)
             }
             Move::Replay => {
-                player.replay(recent_episode(page, &mut self.dice)?.number);
+                player.command(Command::Replay(recent_episode(page, &mut self.dice)?.number));
                 Some(of_shown_run)
             }
             Move::Previous => {
                 let (place, at) = player.previous_sentence()?;
-                player.go_to_sentence(place, at);
+                player.command(Command::GoTo(place, at));
                 None
             }
             Move::Next => {
                 let goes_on = is_replaying && !self.is_paused();
-                player.go_to_next_sentence();
+                player.command(Command::Next);
                 self.goal.filter(|_| goes_on)
             }
             Move::ClickSentence => {
@@ -300,17 +300,17 @@ impl Monkey<'_> {
                 let told = self.dice.below(episode.sentences.len().max(1) as u64) as usize;
                 let at = episode.sentences.get(told)?.at.max(episode.began);
                 let (episode, told) = (episode.number, told + 1);
-                player.go_to_sentence(Place { episode, told }, at);
+                player.command(Command::GoTo(Place { episode, told }, at));
                 None
             }
             Move::LookBack => {
                 let began = recent_episode(page, &mut self.dice)?.began;
                 let at = Instant(began.0 + self.dice.below(page.story_end().since(began).0 + 1));
-                player.look_at_run(page.shown_run(), at);
+                player.command(Command::LookAt(page.shown_run(), at));
                 None
             }
             Move::BackToLive => {
-                page.shows_past().then(|| player.show_present())?;
+                page.shows_past().then(|| player.command(Command::ShowPresent))?;
                 Some(Goal::Present)
             }
             Move::Watch => {
@@ -323,7 +323,7 @@ impl Monkey<'_> {
     }
 
     /// Makes a gesture, if it has actions at the shown instant. Returns its goal.
-    fn act(&self, gesture: &dyn Fn(&Cluster) -> Vec<Action>) -> Option<Option<Goal>> {
+    fn act(&self, gesture: &dyn Fn(&Cluster) -> Vec<Act>) -> Option<Option<Goal>> {
         if gesture(&self.page.shown()).is_empty() {
             return None;
         }
@@ -404,7 +404,6 @@ fn play(seed: u64, is_printing: bool) -> BTreeSet<Seen> {
     let mut scenario = calm(3 + 2 * dice.below(2) as u8, Features::default());
     scenario.settings.seed = seed;
     let mut stage = Stage::new(&scenario, Sight::default());
-    stage.world.record_inputs();
     stage.run(REST);
     follow(&mut stage, &Suggestion::Push);
     let page = Page::new(stage, dice.below(3) == 0);

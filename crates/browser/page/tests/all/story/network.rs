@@ -3,7 +3,7 @@
 use page::state::settings::Settings;
 use raft_core::{Duration, Features, Instant};
 use sim::{Fault, FaultSpec};
-use story::{Action, Claim, Headline, Suggestion, headline};
+use story::{Act, Claim, Headline, Suggestion, headline};
 
 use super::golden::{calm, follow};
 use super::reading::last_action;
@@ -28,21 +28,21 @@ fn with_delay(ms: u64, test: impl Fn(&mut Stage, u64)) {
             delay_ms: ms as f64,
             ..Settings::default()
         };
-        stage.act([Action::Set(settings.as_told()[0])]);
+        stage.act([Act::Set(settings.as_told()[0])]);
         await_ending(stage);
         test(stage, seed);
         assert_eq!(stage.errors, [""; 0], "seed {seed}");
-        assert_eq!(faults_of_form(stage.story.episodes()), [""; 0]);
+        assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
         check_texts(&stage.texts);
     }
 }
 
 fn await_ending(stage: &mut Stage) {
-    stage.run_until(Duration(30 * REST.0), |stage| !stage.story.is_open());
+    stage.run_until(Duration(30 * REST.0), |stage| !stage.story().is_open());
 }
 
 fn told(stage: &Stage) -> String {
-    let episode = last_action(&stage.story);
+    let episode = last_action(stage.story());
     let sentences = episode.sentences.iter().map(|told| format!(" {}", told.claim));
     format!("{}:{}", episode.heading, sentences.collect::<String>())
 }
@@ -64,7 +64,10 @@ fn a_leader_that_outlasts_a_long_delay_is_told_with_its_stretched_timeout() {
     for ms in [200, 400] {
         with_delay(ms, |stage, seed| {
             stage.run(Duration(20 * REST.0));
-            let (story, mut all) = (told(stage), stage.story.episodes().iter().flat_map(|it| &it.sentences));
+            let (story, mut all) = (
+                told(stage),
+                stage.story().episodes().iter().flat_map(|it| &it.sentences),
+            );
             assert!(
                 all.any(|it| matches!(it.claim, Claim::Stretched { .. })),
                 "seed {seed}: {story}"
@@ -84,7 +87,7 @@ fn a_very_long_delay_elects_nobody_until_the_timers_are_longer() {
         stage.run(Duration(seed * REST.0));
         let next = Suggestion::LengthenTimers(3_200);
         assert_eq!(
-            stage.story.suggestion(&stage.cluster).as_ref(),
+            stage.story().suggestion(&stage.cluster).as_ref(),
             Some(&next),
             "seed {seed}"
         );

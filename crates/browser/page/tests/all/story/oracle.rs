@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ftqueue::{Command, Operation, Write};
-use node::protocol::{AdminRequest, MessageSummary, NodeEvent, Status};
+use node::protocol::{AdminRequest, MessageSummary, NodeEvent, Reply, Status};
 use raft_core::{
     Configuration, Duration, Entry, Event, FollowReason, Instant, LogIndex, NodeId, Payload, Role, Standing, Term,
 };
@@ -150,7 +150,7 @@ impl Oracle<'_> {
             C::Drops { node, index } => self.changes(*node, |before, now| before.entry(*index).zip(now.entry(*index)).is_some_and(|(old, new)| old != new))
                 || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { from, .. } if from == index)),
             C::Overwrites { node, index, write } => self.changes(*node, |before, now| {
-                before.entry(*index).zip(now.entry(*index)).is_some_and(|(old, new)| written(old) == Some(write) && new != old)
+                before.entry(*index).is_some_and(|old| written(old) == Some(write) && now.entry(*index) != Some(old))
             }),
             C::GetsSnapshot { node, index } => self.turns(*node, |before, now| now.snapshot_index >= *index && *index > before.commit_index),
             C::CaughtUp { nodes, index, missed, pushes } => (*pushes == 0 || self.has_pushes(index.0 - missed, *index, *pushes)) && self.ever(nodes[0], |state| state.status.last_index.0 + missed == index.0) && nodes.iter().all(|id| {
@@ -183,8 +183,14 @@ impl Oracle<'_> {
                     && own.entries().any(|(index, entry)| index > own.status.commit_index && written(entry) == Some(write))
                     && self.are_too_few(&own.status.configuration, (*count, *all), &|id| self.is_linked(*leader, id))
             }),
-            // The simulator does not report the messages of its clients.
-            C::Redirects { .. } | C::Retried { .. } => false,
+            C::Redirects { node, leader } => self.is(*leader, leads) && self.events_of(*node).any(|event| {
+                matches!(event, NodeEvent::Replied { reply: Reply::NotLeader { leader: named } | Reply::Lost { leader: named }, .. } if *named == Some(*leader))
+            }),
+            C::Loses { nodes } => nodes.iter().all(|id| {
+                self.ever(*id, |state| matches!(state.status.role, Role::Candidate | Role::PreCandidate)) && self.is(*id, |own| !leads(own))
+            }),
+            // These only repeat the action.
+            C::Altered { .. } | C::Pending => true,
             C::Stranded { operation, count, all, is_taken } => self.diary.calls.iter().any(|called| {
                 let side = called.beside.map(|id| self.diary.side_of(id)).unwrap_or_default();
                 let always_leads = |id: &NodeId| self.window(*id).all(|state| state.is_some_and(|own| leads(&own.status)));
@@ -456,7 +462,6 @@ impl Oracle<'_> {
         committed.any(|(_, _, entry)| match detour {
             Detour::Survived => self.any(|leader| leader.role == Role::Leader && leader.term > entry.term),
             Detour::InTime(shortage) => self.lacks_majority(shortage),
-            Detour::Later => true,
             Detour::Repeated => {
                 let has_twice = |node: &State| node.log.iter().filter(|it| it.payload == entry.payload).count() > 1;
                 self.ignores_repeats && self.truth.ids().any(|id| self.has(id, has_twice))

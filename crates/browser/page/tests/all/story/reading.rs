@@ -2,7 +2,7 @@
 
 use ftqueue::{Operation, QueueId, Write};
 use raft_core::{Duration, Features, Instant, NodeId};
-use story::{Action, Claim, Detour, Episode, Place, Reader, Sentence, Story, Suggestion, Tempo};
+use story::{Act, Claim, Detour, Episode, Place, Reader, Sentence, Story, Suggestion, Tempo};
 
 use super::golden::{calm, follow};
 use super::slow_motion::REST;
@@ -21,9 +21,9 @@ pub(super) fn with_an_item(seeds: u64, mut test: impl FnMut(&mut Stage, u64)) {
     }
 }
 
-pub(super) fn push(item: i64) -> [Action; 1] {
+pub(super) fn push(item: i64) -> [Act; 1] {
     let qid = QueueId(1);
-    [Action::Call(Operation::Write(Write::Push { qid, item }))]
+    [Act::Call(Operation::Write(Write::Push { qid, item }))]
 }
 
 fn crash_leader(stage: &mut Stage) {
@@ -47,9 +47,9 @@ fn a_push_has_at_most_25_words_and_an_ordinary_election_50() {
             stage.act(push(item));
             stage.run(REST);
         }
-        assert!(words(last_action(&stage.story)) <= 25, "seed {seed}");
+        assert!(words(last_action(stage.story())) <= 25, "seed {seed}");
         crash_leader(stage);
-        let election = last_action(&stage.story);
+        let election = last_action(stage.story());
         let is_contested = |told: &Sentence| {
             matches!(
                 told.claim,
@@ -71,7 +71,7 @@ fn a_push_has_at_most_25_words_and_an_ordinary_election_50() {
 fn each_sentence_stays_for_a_quarter_of_a_second_a_word() {
     with_an_item(1, |stage, _| {
         crash_leader(stage);
-        let (story, election) = (&stage.story, last_action(&stage.story));
+        let (story, election) = (stage.story(), last_action(stage.story()));
         let place = |told| Place {
             episode: election.number,
             told,
@@ -108,7 +108,7 @@ fn steps_visit_every_sentence_also_those_of_one_instant() {
             .find(|node| node.id != stage.cluster.leader().unwrap().id);
         let crash = Suggestion::Crash(follower.unwrap().id);
         follow(stage, &crash);
-        let story = &stage.story;
+        let story = stage.story();
         let mut back = vec![story.place_at(Instant::NEVER).unwrap()];
         while let Some((place, _)) = story.before(back[back.len() - 1]) {
             assert_eq!(story.after(place).map(|(next, _)| next), back.last().copied());
@@ -120,21 +120,26 @@ fn steps_visit_every_sentence_also_those_of_one_instant() {
 }
 
 #[test]
-fn each_of_several_quick_pushes_ends_under_its_own_heading() {
+fn each_of_several_quick_pushes_has_a_heading_and_one_ending() {
     with_an_item(10, |stage, seed| {
         for item in 1..=4 {
             stage.act(push(item));
             stage.run(Duration(seed * 900));
         }
         stage.run(REST);
-        for (item, episode) in (1..=4).rev().zip(stage.story.episodes().iter().rev()) {
+        for (item, episode) in (1..=4).rev().zip(stage.story().episodes().iter().rev()) {
             assert_eq!(episode.heading, format!("You pushed {item}"));
-            let ending = episode.sentences.last().map(|told| told.claim.to_string());
+            let all = stage
+                .story()
+                .episodes()
+                .iter()
+                .flat_map(|it| &it.sentences)
+                .map(|told| told.claim.to_string());
             let endings = [
                 format!("“push {item}” is done."),
                 format!("{item} joins the queue on five nodes."),
             ];
-            assert!(ending.is_some_and(|it| endings.contains(&it)), "{episode:?}");
+            assert_eq!(all.filter(|it| endings.contains(it)).count(), 1, "{episode:?}");
         }
     });
 }
@@ -145,12 +150,12 @@ fn a_push_that_commits_after_the_majority_is_lost_is_told_first_and_with_its_rea
     with_an_item(20, |stage, seed| {
         let leader = stage.cluster.leader().unwrap().id;
         let followers: Vec<NodeId> = (1..=5).map(NodeId).filter(|id| *id != leader).collect();
-        stage.act([Action::Crash(followers[0]), Action::Crash(followers[1])]);
+        stage.act([Act::Crash(followers[0]), Act::Crash(followers[1])]);
         stage.act(push(7));
         stage.run(Duration::from_millis(5 + seed));
-        stage.act([Action::Crash(followers[2])]);
+        stage.act([Act::Crash(followers[2])]);
         stage.run(REST);
-        let episode = stage.story.episodes().last().unwrap();
+        let episode = stage.story().episodes().last().unwrap();
         let claims: Vec<&Claim> = episode.sentences.iter().map(|told| &told.claim).collect();
         assert!(matches!(claims.last(), Some(Claim::NoMajority(_))), "{episode:?}");
         for claim in claims {
@@ -172,7 +177,7 @@ fn a_push_that_stands_twice_in_the_logs_is_told_as_a_repeat() {
         crash_leader(stage);
         let leader = stage.cluster.leader().unwrap();
         let is_repeat = |index| page::state::logs::entry::repeated(leader, raft_core::LogIndex(index)).is_some();
-        let is_told = (last_action(&stage.story).sentences.iter())
+        let is_told = (last_action(stage.story()).sentences.iter())
             .any(|told| told.claim.to_string() == "You sent 7 again, but it counts once. Your push is done.");
         assert_eq!(is_told, (1..=leader.last_index().0).any(is_repeat));
         repeats += usize::from(is_told);

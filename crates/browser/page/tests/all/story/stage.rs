@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use netem::LinkSettings;
 use node::client::Failure;
 use node::protocol::{LogPatch, NodeEvent, Recovery, Report, Storage};
+use page::state::stage::live_story::{Input, LiveStory};
 use raft_core::{Duration, Features, Instant, NodeId, Options, Timing};
 use sim::{FaultSpec, Scenario, World};
 use story::cluster::Cluster;
-use story::{Action, Story};
-use trace::{CallNumber, RunEventKind, SimulatedFault, UserAction};
+use story::journal::{Action, ActionId, Author, Record, Setup};
+use story::{Act, Story};
+use trace::{CallNumber, ClientEvent, RunEventKind, SimulatedFault, UserAction};
 
 use super::diary::{Called, Diary};
 use super::oracle::Oracle;
@@ -39,18 +41,31 @@ pub(super) struct Stage<'a> {
     timing: Timing,
     pub(super) world: World<'a>,
     pub(super) cluster: Cluster,
-    pub(super) story: Story,
+    pub(super) live: LiveStory,
+    /// How far the page's clock is behind those of the nodes, unless a report has moved it on.
+    pub(super) skew: Duration,
+    witnessed: Instant,
+    /// The last instant at which the page's cluster has changed.
+    changed: Instant,
+    /// The settings of a link that is not cut.
+    pub(super) link: LinkSettings,
+    /// What all clients have done, for a recorder.
+    pub(super) client_events: Vec<(Instant, u16, ClientEvent)>,
+    /// The cut links after each change.
+    cuts: Vec<(Instant, BTreeSet<(NodeId, NodeId)>)>,
+    /// The node whose change the journal has already.
+    acted_on: Option<NodeId>,
     pub(super) diary: Diary,
     /// The reports on their way to the page, with the instants of their arrival.
     reports: BTreeMap<NodeId, VecDeque<(Instant, Report)>>,
-    /// The call that each busy client carries out, with its episode if it is the person's.
-    busy: BTreeMap<u16, (CallNumber, Option<u32>)>,
+    /// The call that each busy client carries out, with its action if it is the person's.
+    busy: BTreeMap<u16, (CallNumber, Option<ActionId>)>,
     /// The node on whose side the person calls. Without one, calls reach all nodes.
     pub(super) beside: Option<NodeId>,
     /// That node for the last call of each client.
     confined: BTreeMap<u16, Option<NodeId>>,
-    /// The episode of the call that is being submitted.
-    submitting: Option<u32>,
+    /// The action of the call that is being submitted.
+    submitting: Option<ActionId>,
     /// The planned fault that will roll the cluster back.
     rollback: Option<usize>,
     next_update: Instant,
@@ -76,7 +91,14 @@ impl<'a> Stage<'a> {
             timing: scenario.settings.timing,
             world: World::watched(scenario).unwrap(),
             cluster,
-            story: Story::default(),
+            live: LiveStory::new(observed, false),
+            skew: Duration(0),
+            witnessed: Instant(0),
+            changed: Instant(0),
+            link: LinkSettings::PERFECT,
+            client_events: Vec::new(),
+            cuts: vec![Default::default()],
+            acted_on: None,
             diary: Diary::default(),
             reports: BTreeMap::new(),
             busy: BTreeMap::new(),
@@ -91,66 +113,102 @@ impl<'a> Stage<'a> {
             kinds: BTreeSet::new(),
             errors: Vec::new(),
         };
+        stage.world.record_inputs();
+        stage.note_setup();
         stage.collect(true);
         stage
     }
 
-    /// Carries out the actions of one gesture. Skips a call if no client is free.
-    pub(super) fn act(&mut self, actions: impl IntoIterator<Item = Action>) {
-        for action in actions {
-            if let Some(episode) = self.begin(&action) {
-                self.carry_out(action, episode);
+    pub(super) fn story(&self) -> &Story {
+        &self.live.teller.story
+    }
+
+    /// Returns the time on the page's clock.
+    pub(super) fn page_now(&self) -> Instant {
+        Instant(self.world.now().0.saturating_sub(self.skew.0)).max(self.witnessed)
+    }
+
+    fn note_setup(&mut self) {
+        let setup = Setup {
+            timing: self.timing,
+            rules: self.cluster.rules,
+            features: self.cluster.options.features,
+            has_disks: !self.sight.in_memory,
+            delay_ms: self.link.delay_us / 1_000,
+            ..Setup::default()
+        };
+        self.live.note_setup(self.page_now(), setup);
+    }
+
+    /// Carries out the acts of one click, and lets its instant end.
+    pub(super) fn act(&mut self, acts: impl IntoIterator<Item = Act>) {
+        // As on the page, a click has an instant of its own.
+        if self.page_now() == self.witnessed {
+            self.run(Duration(1));
+            self.witnessed = self.world.now();
+        }
+        let acts = Vec::from_iter(acts);
+        acts.iter().for_each(|act| self.carry_out(act.clone()));
+        for act in acts {
+            if let Act::Start(id) = act
+                && self.diary.truth.present(id).is_none()
+            {
+                // The node refuses to start.
+                self.live
+                    .take(self.page_now(), Input::Act(Author::Page, Act::Crash(id)));
             }
         }
-        self.update();
+        self.live.end_gesture();
+        self.run(Duration(1));
     }
 
-    /// Begins the episode of an action, and returns its number. Returns `None` for a call if no client is free.
-    pub(super) fn begin(&mut self, action: &Action) -> Option<u32> {
-        let episode = match action {
-            Action::Call(_) if !self.has_free_client() => return None,
-            Action::Recover => self.begin_recovery(),
-            _ => self.story.begin(self.world.now(), action.clone(), &self.cluster),
-        };
-        self.check_sentences();
-        Some(episode)
-    }
-
-    /// Carries out an action that has begun. Call [`Stage::update`] after the last action of a gesture.
-    pub(super) fn carry_out(&mut self, action: Action, episode: u32) {
+    /// Writes an act into the journal, and carries it out. Skips a call if no client is free.
+    pub(super) fn carry_out(&mut self, action: Act) {
         let now = self.world.now();
-        let user_action = match action.clone() {
-            Action::Recover => UserAction::Recover,
-            Action::Crash(id) if self.sight.in_memory => UserAction::Wipe(id),
-            Action::Crash(id) => UserAction::Crash(id),
-            Action::Start(id) => UserAction::Start(id),
-            Action::Wipe(id) => UserAction::Wipe(id),
-            Action::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
-            Action::FireTimer(id) => UserAction::FireTimer(id),
-            Action::Link { from, to, cut } => {
-                self.set_link(from, to, cut);
-                return;
+        let beside = self.beside.filter(|_| matches!(action, Act::Call(_)));
+        let id = match action {
+            Act::Call(_) if !self.has_free_client() => return,
+            Act::Recover => {
+                self.start_anew(now, true);
+                ActionId(0)
             }
+            _ => self.live.act(
+                self.page_now(),
+                Action {
+                    beside,
+                    ..Action::new(ActionId(0), Author::Person, action.clone())
+                },
+            ),
+        };
+        (self.changed, self.acted_on) = (now, action.node());
+        let user_action = match action.clone() {
+            Act::Recover => UserAction::Recover,
+            Act::Crash(id) if self.sight.in_memory => UserAction::Wipe(id),
+            Act::Crash(id) => UserAction::Crash(id),
+            Act::Start(id) => UserAction::Start(id),
+            Act::Wipe(id) => UserAction::Wipe(id),
+            Act::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
+            Act::FireTimer(id) => UserAction::FireTimer(id),
+            Act::Link { from, to, cut } => self.set_link(from, to, cut),
+            Act::Message(message, to, action) => UserAction::AlterMessage { to, message, action },
+            Act::GiveUp => UserAction::Simulate(SimulatedFault::GiveUp),
             // The faults of the scenario change the network, and `set_timing` the timers.
-            Action::Set(setting) => return self.diary.settings.push(setting),
-            Action::Admin(request) => {
+            Act::Set(setting) => return self.diary.settings.push(setting),
+            Act::Admin(request) => {
                 self.diary.request = Some(request.clone());
                 UserAction::Admin(request)
             }
-            Action::Call(operation) => {
-                self.submitting = Some(episode);
+            Act::Call(operation) => {
+                self.submitting = Some(id);
                 self.diary.calls.push(Called {
-                    episode,
+                    id,
                     at: now,
                     operation: operation.clone(),
                     beside: self.beside,
                     result: None,
                 });
                 match self.beside {
-                    Some(id) => {
-                        self.story.confine_call(episode, id, &self.cluster);
-                        UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation))
-                    }
+                    Some(id) => UserAction::Simulate(SimulatedFault::Call(id, None, operation)),
                     None => UserAction::Submit(operation),
                 }
             }
@@ -158,7 +216,8 @@ impl<'a> Stage<'a> {
         // A person may break Raft's guarantees, and the story must stay true.
         let _ = self.world.act(&user_action);
         self.collect(true);
-        if let Action::Wipe(id) = action {
+        self.acted_on = None;
+        if let Act::Wipe(id) = action {
             self.cluster.forget(id);
         }
     }
@@ -173,27 +232,30 @@ impl<'a> Stage<'a> {
     pub(super) fn set_features(&mut self, features: Features) {
         let _ = self.world.act(&UserAction::SetFeatures(features));
         self.cluster.options.features = features;
+        self.note_setup();
         self.collect(true);
     }
 
     pub(super) fn set_timing(&mut self, timing: Timing) {
         let _ = self.world.act(&UserAction::SetTiming(timing));
         self.timing = timing;
+        self.note_setup();
         self.collect(true);
     }
 
-    fn set_link(&mut self, from: NodeId, to: NodeId, cut: bool) {
-        let settings = LinkSettings {
-            cut,
-            ..LinkSettings::PERFECT
-        };
-        let _ = self.world.act(&UserAction::SetLink { from, to, settings });
+    fn set_link(&mut self, from: NodeId, to: NodeId, cut: bool) -> UserAction {
         self.diary.cuts.remove(&(from, to));
         self.diary.cuts.extend(cut.then_some((from, to)));
         self.cluster.set(from, |node| {
             node.cut.retain(|peer| *peer != to);
             node.cut.extend(cut.then_some(to));
         });
+        self.cuts.push((self.world.now(), self.diary.cuts.clone()));
+        UserAction::SetLink {
+            from,
+            to,
+            settings: LinkSettings { cut, ..self.link },
+        }
     }
 
     /// Lets this time pass.
@@ -204,13 +266,17 @@ impl<'a> Stage<'a> {
     /// Lets time pass until `done` is true after an event, but at most `time`.
     pub(super) fn run_until(&mut self, time: Duration, done: impl Fn(&Stage) -> bool) {
         let end = self.world.now() + time;
+        self.deliver();
         while self.world.now() < end && !done(self) && !self.is_wrecked() {
             let arrivals = self.reports.values().filter_map(|reports| Some(reports.front()?.0));
             let until = arrivals.fold(end.min(self.next_update), Instant::min);
             let mut has_news = false;
             match self.world.step(until) {
-                Ok(true) => has_news = self.collect(false),
-                Ok(false) if self.world.run_until(until, |_| false).is_ok() => {}
+                Ok(true) => {
+                    self.tell();
+                    has_news = self.collect(false);
+                }
+                Ok(false) if self.world.run_until(until, |_| false).is_ok() => self.tell(),
                 _ => has_news = self.go_on_after_violation(),
             }
             if self.deliver() || has_news || self.world.now() >= self.next_update {
@@ -246,7 +312,7 @@ impl<'a> Stage<'a> {
             match event.what {
                 RunEventKind::FaultBegan { fault, .. } if is_rollback(fault) => self.rollback = Some(fault),
                 RunEventKind::FaultEnded { fault } if self.rollback == Some(fault) => {
-                    self.roll_back(self.scenario.faults[fault].at);
+                    self.start_anew(self.scenario.faults[fault].at, false);
                 }
                 _ => {}
             }
@@ -255,36 +321,52 @@ impl<'a> Stage<'a> {
             let (client, call, result) = match event.what {
                 RunEventKind::Reported { node, event: reported } => {
                     self.diary.events.push((event.at, node, reported.clone()));
-                    node_events
-                        .entry(node)
-                        .or_default()
-                        .extend(reported.is_shown_live().then_some((event.at, reported)));
+                    node_events.entry(node).or_default().push((event.at, reported));
                     continue;
                 }
                 RunEventKind::Started { node, recovery, .. } => {
                     boots.insert(node, recovery);
                     continue;
                 }
-                RunEventKind::Invoked { client, call, .. } => {
+                RunEventKind::Invoked {
+                    client,
+                    call,
+                    operation,
+                } => {
+                    self.client_events
+                        .push((self.page_now(), client, ClientEvent::Invoked(operation.clone())));
+                    if let Some(id) = self.submitting {
+                        self.live
+                            .take(self.page_now(), Input::Record(Record::Begun(id, client, operation)));
+                    }
                     self.confined.insert(client, self.submitting.and(self.beside));
                     self.busy.insert(client, (call, self.submitting.take()));
                     continue;
                 }
-                RunEventKind::Returned { client, call, result } => (client, call, result.map_err(Failure::Queue)),
-                RunEventKind::GaveUp { client, call } => (client, call, Err(Failure::OutcomeUnknown)),
+                RunEventKind::Returned { client, call, result } => {
+                    self.witnessed = now;
+                    self.note_client(client, ClientEvent::Returned(result));
+                    (client, call, result.map_err(Failure::Queue))
+                }
+                RunEventKind::GaveUp { client, call } => {
+                    self.note_client(client, ClientEvent::GaveUp);
+                    (client, call, Err(Failure::OutcomeUnknown))
+                }
                 _ => {
                     all_nodes = true;
                     continue;
                 }
             };
-            if let Some((_, Some(episode))) = self.busy.remove(&client).filter(|(busy, _)| *busy == call) {
-                self.story.answered(episode, now, &result);
-                let called = self.diary.calls.iter_mut().find(|called| called.episode == episode);
+            if let Some((_, Some(id))) = self.busy.remove(&client).filter(|(busy, _)| *busy == call) {
+                let called = self.diary.calls.iter_mut().find(|called| called.id == id);
                 called
                     .into_iter()
                     .for_each(|called| called.result = Some((now, result)));
                 has_news = true;
             }
+        }
+        for (_, client, (session, sequence)) in self.world.take_sent_writes() {
+            self.note_client(client, ClientEvent::Sent(session, sequence));
         }
         let running = self.world.nodes().map(|node| node.view().id);
         for id in running.chain(self.diary.truth.ids()).collect::<BTreeSet<_>>() {
@@ -294,6 +376,19 @@ impl<'a> Stage<'a> {
             }
         }
         has_news
+    }
+
+    fn note_client(&mut self, client: u16, event: ClientEvent) {
+        let is_new = self
+            .client_events
+            .iter()
+            .rfind(|(_, own, _)| *own == client)
+            .is_none_or(|(.., last)| *last != event);
+        self.client_events.push((self.page_now(), client, event.clone()));
+        if is_new && let Some((_, Some(_))) = self.busy.get(&client) {
+            self.live
+                .take(self.page_now(), Input::Record(Record::Client(client, event)));
+        }
     }
 
     /// Records the state of one node, and sends its report. Reports whether it has stopped, started or paused.
@@ -312,6 +407,21 @@ impl<'a> Stage<'a> {
         if usize::from(id.0) > self.cluster.nodes().count() {
             self.cluster.set_node_count(id.0.into());
         }
+        let (page_now, present) = (self.page_now(), self.diary.truth.present(id));
+        let by_fault = match (before, present) {
+            _ if self.acted_on == Some(id) => None,
+            (Some(_), None) => Some(Act::Crash(id)),
+            (None, Some(_)) => Some(Act::Start(id)),
+            (Some(before), Some(state)) if before.status.paused != state.status.paused => {
+                Some(Act::SetPaused(id, state.status.paused))
+            }
+            _ => None,
+        };
+        if let Some(act) = by_fault {
+            self.live.take(page_now, Input::Act(Author::Page, act));
+            self.live.end_gesture();
+        }
+        self.changed = now;
         let reports = self.reports.entry(id).or_default();
         let Some(state) = self.diary.truth.present(id) else {
             reports.clear();
@@ -338,6 +448,7 @@ impl<'a> Stage<'a> {
                 dropped_bytes: 0,
                 wall_ms: 0.0,
             };
+            self.live.take(page_now, Input::Booting(id));
             self.cluster.starting(id, 0);
             self.cluster.booted(id, storage, recovery.unwrap_or(resumed));
         }
@@ -371,9 +482,8 @@ impl<'a> Stage<'a> {
         let (now, mut has_any) = (self.world.now(), false);
         for (&id, reports) in &mut self.reports {
             while let Some((_, report)) = reports.pop_front_if(|(due, _)| *due <= now) {
-                for (at, event) in &report.events {
-                    self.story.observe(id, *at, event);
-                }
+                self.witnessed = self.witnessed.max(report.now);
+                self.live.take(now, Input::Report(id, Box::new(report.clone())));
                 self.cluster.report(id, report);
                 has_any = true;
             }
@@ -381,45 +491,45 @@ impl<'a> Stage<'a> {
         has_any
     }
 
-    fn roll_back(&mut self, to: Instant) {
-        self.story.roll_back(to);
-        self.forget_nodes(to);
-    }
-
-    /// Stops all nodes as the page does for a recovery, and returns the number of its episode.
-    fn begin_recovery(&mut self) -> u32 {
-        let now = self.world.now();
-        for id in self.cluster.members() {
-            self.cluster.stopped(id, now, None);
-        }
-        self.story.recover(now, &self.cluster);
-        self.forget_nodes(now);
-        self.story.episodes().last().unwrap().number
-    }
-
     /// Forgets the nodes and the calls, and all that was told or committed after `to`.
-    fn forget_nodes(&mut self, to: Instant) {
+    fn start_anew(&mut self, to: Instant, is_recovery: bool) {
         let now = self.world.now();
+        self.live.take(to, Input::Resumed(is_recovery));
+        self.note_setup();
         self.checked
             .values_mut()
             .for_each(|told| told.retain(|sentence| sentence.at <= to));
+        self.check_sentences();
         self.diary.committed.retain(|(at, ..)| *at <= to);
         self.diary.calls.clear();
-        self.busy.values_mut().for_each(|(_, episode)| *episode = None);
+        self.busy.values_mut().for_each(|(_, action)| *action = None);
         self.reports.clear();
         for id in self.diary.truth.ids() {
             self.diary.record(now, id, None);
+            self.cluster.stopped(id, now, None);
             self.cluster.forget(id);
         }
         self.cluster.forget_configuration();
     }
 
-    pub(super) fn update(&mut self) {
-        let now = self.world.now();
-        self.next_update = now + UPDATE_EVERY;
-        if self.story.update(now, &self.cluster, &self.timing) {
+    /// Calls the roll, and tells the instants that are complete.
+    fn tell(&mut self) {
+        let now = self.page_now();
+        for (&id, reports) in &self.reports {
+            self.live.take(
+                now,
+                Input::Reported(id, reports.front().map_or(now, |(_, report)| report.now)),
+            );
+        }
+        if self.live.tell(now) {
             self.check_sentences();
         }
+    }
+
+    fn update(&mut self) {
+        let now = self.world.now();
+        self.next_update = now + UPDATE_EVERY;
+        self.tell();
         let headline = story::headline(&self.cluster);
         let is_current = self.reports.values().all(VecDeque::is_empty);
         if is_current && !self.oracle(now, now).confirms_headline(headline) {
@@ -448,7 +558,7 @@ impl<'a> Stage<'a> {
 
     /// Checks that earlier sentences have stayed, and that new ones are true.
     fn check_sentences(&mut self) {
-        for episode in self.story.episodes().iter().rev().take(8) {
+        for episode in self.live.teller.story.episodes().iter().rev().take(8) {
             let checked = self.checked.remove(&episode.number).unwrap_or_default();
             assert!(
                 episode.sentences.starts_with(&checked),
@@ -456,19 +566,40 @@ impl<'a> Stage<'a> {
             );
             for sentence in &episode.sentences[checked.len()..] {
                 let claim = &sentence.claim;
-                if !self.oracle(episode.began, sentence.at).confirms(claim) {
+                // The story can be behind the links.
+                let (first, end) = (
+                    self.cuts.partition_point(|(at, _)| *at < sentence.at),
+                    self.cuts.partition_point(|(at, _)| *at <= sentence.at),
+                );
+                let mut is_true = false;
+                for position in (first.saturating_sub(1)..end).rev() {
+                    std::mem::swap(&mut self.diary.cuts, &mut self.cuts[position].1);
+                    is_true = is_true || self.oracle(episode.began, sentence.at).confirms(claim);
+                    std::mem::swap(&mut self.diary.cuts, &mut self.cuts[position].1);
+                }
+                if !is_true {
                     let (title, began) = (&episode.title, episode.began);
                     self.errors
                         .push(format!("at {} in “{title}” of {began}: {claim:?}", sentence.at));
                 }
-                self.errors
-                    .extend(contradiction(claim, &self.cluster, self.world.now()));
+                if sentence.at >= self.changed {
+                    self.errors.extend(contradiction(claim, &self.cluster, sentence.at));
+                }
                 self.kinds.insert(kind(claim));
                 self.texts.insert(sentence.claim.to_string());
             }
             self.texts.extend([episode.title.clone(), episode.heading.clone()]);
             self.checked.insert(episode.number, episode.sentences.clone());
         }
+        let recent = self.story().episodes().iter().rev().take(8).rev();
+        assert!(
+            recent
+                .clone()
+                .flat_map(|it| &it.sentences)
+                .is_sorted_by_key(|told| told.at),
+            "{:#?}",
+            Vec::from_iter(recent)
+        );
     }
 }
 
@@ -481,31 +612,29 @@ pub(super) fn kind(value: &dyn std::fmt::Debug) -> String {
 }
 
 /// Returns the actions that cut all links of a node.
-pub(super) fn isolation(cluster: &Cluster, id: NodeId) -> Vec<Action> {
+pub(super) fn isolation(cluster: &Cluster, id: NodeId) -> Vec<Act> {
     let peers = cluster.members().into_iter().filter(|peer| *peer != id);
     let directions = peers.flat_map(|peer| [(id, peer), (peer, id)]);
-    directions
-        .map(|(from, to)| Action::Link { from, to, cut: true })
-        .collect()
+    directions.map(|(from, to)| Act::Link { from, to, cut: true }).collect()
 }
 
 /// Returns the actions that cut these nodes off from all others.
-pub(super) fn split(cluster: &Cluster, side: &[NodeId]) -> Vec<Action> {
+pub(super) fn split(cluster: &Cluster, side: &[NodeId]) -> Vec<Act> {
     let all = side.iter().flat_map(|id| isolation(cluster, *id));
-    all.filter(|action| matches!(action, Action::Link { from, to, .. } if side.contains(from) != side.contains(to)))
+    all.filter(|action| matches!(action, Act::Link { from, to, .. } if side.contains(from) != side.contains(to)))
         .collect()
 }
 
 /// Returns the actions that repair all links.
-pub(super) fn repair(cluster: &Cluster) -> Vec<Action> {
+pub(super) fn repair(cluster: &Cluster) -> Vec<Act> {
     let cuts = cluster
         .nodes()
         .flat_map(|node| node.cut.iter().map(|to| (node.id, *to)));
-    cuts.map(|(from, to)| Action::Link { from, to, cut: false }).collect()
+    cuts.map(|(from, to)| Act::Link { from, to, cut: false }).collect()
 }
 
 /// Returns the actions that start all members that are down.
-pub(super) fn start_all(cluster: &Cluster) -> Vec<Action> {
+pub(super) fn start_all(cluster: &Cluster) -> Vec<Act> {
     let down = cluster.members_only().filter(|node| !node.runs());
-    down.map(|node| Action::Start(node.id)).collect()
+    down.map(|node| Act::Start(node.id)).collect()
 }

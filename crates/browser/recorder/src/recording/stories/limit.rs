@@ -3,7 +3,7 @@
 use page_protocol::RunId;
 use raft_core::Instant;
 use story::lanes::Lanes;
-use story::{Claim, Episode, Narrator};
+use story::{Claim, Episode, Teller};
 
 /// How much a learner may know of a lesson's run.
 #[derive(Clone, Copy, PartialEq)]
@@ -13,17 +13,15 @@ pub(crate) struct StoryLimit {
     pub(crate) told_until: Instant,
     /// The last instant of the lanes.
     pub(crate) drawn_until: Instant,
-    /// Whether a script makes the run, and no recording.
-    pub(crate) is_scripted: bool,
     /// Whether the learner has yet to predict what follows.
     pub(crate) is_asked: bool,
 }
 
 impl StoryLimit {
     /// Returns the episodes and lanes that the learner may see.
-    pub(super) fn finish(self, narrator: Narrator, until: Instant) -> (Vec<Episode>, Lanes) {
+    pub(super) fn finish(self, teller: Teller, until: Instant) -> (Vec<Episode>, Lanes) {
         use Claim::{GoesOn, NoMajority, NothingLost};
-        let (mut episodes, lanes) = narrator.interrupt(until);
+        let (mut episodes, lanes) = teller.interrupt(until);
         if let Some(last) = episodes.last_mut().filter(|_| self.is_asked) {
             // These are true already, but they draw the conclusion that the question asks for.
             (last.sentences).retain(|it| !matches!(it.claim, GoesOn { .. } | NothingLost { .. } | NoMajority(_)));

@@ -1,218 +1,140 @@
-//! Replays a part of one run for its story, one instant after the other.
+//! Replays the nodes of a run, and gives a teller the reports that they would have sent to the page.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use netem::Fate;
-use node::NodeInput;
-use node::protocol::NodeEvent;
+use node::protocol::{NodeEvent, Report};
 use node::record::Step;
+use node::{Node, NodeInput, NodeOutbox};
 use page_protocol::RunId;
-use raft_core::{Instant, NodeId};
-use story::{Action, Happenings, Narrator};
+use raft_core::{Duration, Instant, NodeId};
+use story::journal::{Journal, Record, Setup};
+use story::{NodeNews, Teller};
 use timeline::FlightEnd;
-use trace::tape::{NodeSegment, Tape, TapeReader, TapeSegment, TurnKind};
-use trace::{SimulatedFault, UserAction};
+use trace::tape::{NodeSegment, Origin, TapeReader, TapeSegment};
 
-use crate::run::{Backstory, Run};
+use crate::run::Run;
 
-/// The replay of a run between two instants.
+/// A story that is not finished.
 pub(super) struct Replay {
-    pub(super) run: RunId,
-    reader: TapeReader,
-    /// Up to this instant, an empty disk is part of the first states. Later, it reveals a wipe.
-    first_states_at: Instant,
-    /// The inputs that were read, by their instants. The tape gets those of one instant at a time, because it would put
-    /// off a node's flush until that node's next input.
-    inputs: BTreeMap<Instant, Vec<NodeSegment>>,
-    /// The instant of the last input that was read of each node.
-    read_until: BTreeMap<NodeId, Instant>,
-    tape: Tape,
-    /// What is known of later instants apart from the steps of the nodes.
-    coming: BTreeMap<Instant, Happenings>,
-    has_begun: bool,
-    has_disks: bool,
+    pub(super) teller: Teller,
+    pub(super) journal: Journal,
+    /// The inputs that are left of each run that leads to the told one, with the last instant of that part.
+    pub(super) parts: VecDeque<(RunId, TapeReader, Instant)>,
+    /// The nodes that run.
+    pub(super) nodes: BTreeMap<NodeId, Node>,
+    /// Whether the journal lacks the settings, so that those of the nodes count.
+    pub(super) lacks_setup: bool,
 }
 
 impl Replay {
-    /// Prepares the replay. If the run `continues` another one at `from`, it includes what was done at this instant.
-    pub(super) fn new(run: &Run, backstory: Backstory, from: Instant, until: Instant, continues: bool) -> Replay {
-        let mut coming: BTreeMap<Instant, Happenings> = BTreeMap::new();
-        let is_inside = |at: &Instant| (from..=until).contains(at);
-        for (at, client, event) in backstory
-            .results
-            .into_iter()
-            .chain(run.all_client_events())
-            .filter(|(at, ..)| is_inside(at))
-        {
-            coming.entry(at).or_default().calls.push((client, event));
-        }
-        for made in run.requests.iter().filter(|made| is_inside(&made.at)) {
-            let action = Action::Admin(made.request.clone());
-            coming.entry(made.at).or_default().actions.push(action);
-        }
-        for at in run.recoveries().filter(is_inside) {
-            coming.entry(at).or_default().actions.push(Action::Recover);
-        }
-        for (at, setting) in backstory.settings {
-            coming.entry(at).or_default().actions.push(Action::Set(setting));
-        }
-        for (at, operation, beside) in backstory.calls {
-            coming.entry(at).or_default().confined.push((operation, beside));
-        }
-        for act in &backstory.waiting {
-            note(coming.entry(from).or_default(), act, true);
-        }
-        let acts = run.branch.iter().flat_map(|branch| &branch.acts);
-        for (position, (at, act)) in acts.enumerate().filter(|(_, (at, _))| is_inside(at)) {
-            let happenings = coming.entry(*at).or_default();
-            if run.is_by_person(position) || (run.is_by_sender(position) && matches!(act, UserAction::Submit(_))) {
-                happenings.by_reader.extend(action_of(act));
-            }
-            if let UserAction::Wipe(node) = act
-                && continues
-                && *at == from
-            {
-                happenings.actions.push(Action::Wipe(*node));
-            }
-            note(happenings, act, position < run.inherited_acts);
-        }
-        // A reader begins with the states after an instant.
-        let read_from = Instant(from.0.saturating_sub(continues.into()));
-        let mut tape = Tape::without_history(&run.checked_run.tape.members_at(from));
-        tape.start_known_members(&mut Vec::new());
-        Replay {
-            run: run.id,
-            reader: run.checked_run.tape.reader(read_from, until),
-            first_states_at: if run.branch.is_some() { from } else { read_from },
-            inputs: BTreeMap::new(),
-            read_until: BTreeMap::new(),
-            tape,
-            coming,
-            has_begun: false,
-            has_disks: backstory.has_disks,
-        }
+    /// Returns the run whose inputs are next.
+    pub(super) fn next_run(&self) -> Option<RunId> {
+        self.parts.front().map(|(run, ..)| *run)
     }
 
-    /// Tells the next instant at which anything happens. Returns `false` if there is none.
-    pub(super) fn tell_next(&mut self, run: &Run, narrator: &mut Narrator) -> bool {
-        self.read_ahead();
-        let Some(next) = self.next_at() else { return false };
-        let at = next.max(narrator.now());
-        if !std::mem::replace(&mut self.has_begun, true) {
-            narrator.begin_run(run.branch.is_some() || run.scenario.is_some(), self.has_disks);
-        }
-        let mut happenings = Happenings::default();
-        while let Some(due) = self.inputs.first_entry().filter(|due| *due.key() <= at) {
-            for NodeSegment { node, boot, segment } in due.remove() {
+    /// Replays a segment of that run, and tells what is complete then. Returns the number of steps, at least 1.
+    pub(super) fn advance(&mut self, run: &Run) -> usize {
+        let Some((_, reader, until)) = self.parts.front_mut() else {
+            return 1;
+        };
+        let until = *until;
+        let Some(NodeSegment { node: id, segment, .. }) = reader.next() else {
+            self.parts.pop_front();
+            // The next part begins at the last instant of this one.
+            self.teller.tell_before(until + Duration(self.parts.is_empty().into()));
+            return 1;
+        };
+        let (complete, mut count) = (reader.earliest().unwrap_or(until).min(until), 1);
+        match segment {
+            TapeSegment::Began {
+                at,
+                origin: Origin::State(state),
+            } => {
                 // A boot that cannot be rebuilt is left out: the node counts as down.
-                let _ = self.tape.add_segment(node, boot, segment);
-            }
-            self.read_ahead();
-        }
-        while self.tape.skip_awaited_node() {}
-        let mut events = Vec::new();
-        while let Some(turn) = self.tape.replay_next(&mut events) {
-            if matches!(turn.what, TurnKind::Ended) {
-                happenings.ended.push(turn.node);
-            }
-            if run.scenario.is_some() {
-                events.iter_mut().for_each(|(at, event)| restore_fate(run, *at, event));
-            }
-            match happenings.events.iter_mut().find(|(id, _)| *id == turn.node) {
-                Some((_, earlier)) => earlier.append(&mut events),
-                None => happenings.events.push((turn.node, std::mem::take(&mut events))),
-            }
-        }
-        while let Some(due) = self.coming.first_entry().filter(|due| *due.key() <= at) {
-            let due = due.remove();
-            happenings.actions.extend(due.actions);
-            happenings.calls.extend(due.calls);
-            happenings.confined.extend(due.confined);
-            happenings.continued.extend(due.continued);
-            happenings.in_line.extend(due.in_line);
-            happenings.by_reader.extend(due.by_reader);
-        }
-        let cuts = run.scenario_cuts.as_ref();
-        happenings.cuts = cuts.map(|cuts| self.tape.members().map(|id| (id, cuts.cut_from(id, at))).collect());
-        narrator.tell(at, &self.tape, happenings);
-        true
-    }
-
-    /// Returns the next instant of which anything is known.
-    fn next_at(&self) -> Option<Instant> {
-        let firsts = [self.inputs.keys().next(), self.coming.keys().next()];
-        firsts.into_iter().flatten().min().copied()
-    }
-
-    /// Reads segments until no further one can have an input at the next instant.
-    fn read_ahead(&mut self) {
-        while (self.reader.earliest()).is_some_and(|border| self.next_at().is_none_or(|next| next >= border))
-            && let Some(NodeSegment { node, boot, segment }) = self.reader.next()
-        {
-            match segment {
-                TapeSegment::Steps(steps) => self.plan_steps(node, boot, steps),
-                TapeSegment::Began { at, .. } | TapeSegment::Ended { at } | TapeSegment::Down { at, .. } => {
-                    if matches!(segment, TapeSegment::Down { starts_as: None, .. }) && at > self.first_states_at {
-                        self.coming.entry(at).or_default().actions.push(Action::Wipe(node));
-                    }
-                    let at = self.input_at(node, Some(at));
-                    (self.inputs.entry(at).or_default()).push(NodeSegment { node, boot, segment });
+                if let Ok(node) = Node::load(&state) {
+                    self.begin(run, at, node);
                 }
             }
+            TapeSegment::Steps(steps) => {
+                count += steps.len();
+                self.take_steps(run, id, steps);
+            }
+            TapeSegment::Ended { at } => {
+                self.nodes.remove(&id);
+                self.teller.hear(at, id, NodeNews::Ended);
+            }
+            TapeSegment::Began { .. } | TapeSegment::Down { .. } => {}
         }
+        self.teller.tell_before(complete);
+        count
     }
 
-    fn plan_steps(&mut self, node: NodeId, boot: u32, steps: Vec<Step>) {
+    fn begin(&mut self, run: &Run, at: Instant, mut node: Node) {
+        let id = node.view().id;
+        let goes_on = self
+            .nodes
+            .get(&id)
+            .is_some_and(|before| (before.boot_number(), before.epoch()) == (node.boot_number(), node.epoch()));
+        if self.lacks_setup {
+            self.teller.add(at, setup_of(run, &node));
+        }
+        node.report_everything();
+        if let Some(report) = report(run, &mut node, at) {
+            self.teller.hear(
+                at,
+                id,
+                if goes_on {
+                    NodeNews::Continued(report)
+                } else {
+                    NodeNews::Began(report)
+                },
+            );
+        }
+        self.nodes.insert(id, node);
+    }
+
+    fn take_steps(&mut self, run: &Run, id: NodeId, steps: Vec<Step>) {
+        let (Some(node), mut outbox) = (self.nodes.get_mut(&id), NodeOutbox::default()) else {
+            return;
+        };
         for step in steps {
-            let at = self.input_at(node, step.at());
-            if matches!(step, Step::Take(_, NodeInput::FireTimer)) {
-                self.coming.entry(at).or_default().actions.push(Action::FireTimer(node));
-            }
-            let inputs = self.inputs.entry(at).or_default();
-            let last = inputs.last_mut().filter(|last| (last.node, last.boot) == (node, boot));
-            if let Some(TapeSegment::Steps(earlier)) = last.map(|last| &mut last.segment) {
-                earlier.push(step);
+            if let Step::Take(at, input) = step {
+                let is_setting = matches!(
+                    input,
+                    NodeInput::SetTiming(_) | NodeInput::SetRules(_) | NodeInput::SetOptions(_)
+                );
+                node.handle_input(at, input, &mut outbox);
+                if is_setting && self.lacks_setup {
+                    self.teller.add(at, setup_of(run, node));
+                }
             } else {
-                let segment = TapeSegment::Steps(vec![step]);
-                inputs.push(NodeSegment { node, boot, segment });
+                node.flush(&mut outbox);
+                if node.has_urgent_news()
+                    && let Some(report) = report(run, node, node.now())
+                {
+                    self.teller.hear(report.now, id, NodeNews::Report(report));
+                }
             }
+            outbox.clear();
         }
-    }
-
-    /// Returns the instant of a node's next input, which is never before its last one. A flush has no instant of its own.
-    fn input_at(&mut self, node: NodeId, own: Option<Instant>) -> Instant {
-        let until = self.read_until.entry(node).or_default();
-        *until = own.unwrap_or_default().max(*until);
-        *until
     }
 }
 
-/// Notes an action that the states of the nodes do not reveal. One that `is_inherited` only continues an earlier call.
-fn note(happenings: &mut Happenings, act: &UserAction, is_inherited: bool) {
-    match act {
-        UserAction::Admin(request) => happenings.actions.push(Action::Admin(request.clone())),
-        UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) if is_inherited => {
-            happenings.in_line.push((operation.clone(), *id));
-        }
-        UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
-            happenings.confined.push((operation.clone(), *id));
-        }
-        UserAction::Simulate(SimulatedFault::Confine(client, operation, id)) => {
-            happenings.continued.push((*client, operation.clone(), *id));
-        }
-        _ => {}
-    }
+/// Returns the settings of a node. Nodes that are not simulated may keep their logs in memory.
+fn setup_of(run: &Run, node: &Node) -> Record {
+    Record::Setup(Setup::of(node, run.branch.is_some() || run.scenario.is_some()))
 }
 
-/// Returns the action as which the narrator finds an action in a branch. It finds the calls on one side of a cut by itself.
-fn action_of(action: &UserAction) -> Option<Action> {
-    match action {
-        UserAction::Submit(operation) | UserAction::Simulate(SimulatedFault::SubmitTo(_, operation)) => {
-            Some(Action::Call(operation.clone()))
-        }
-        UserAction::Simulate(SimulatedFault::TornWrite(id)) => Some(Action::Crash(*id)),
-        action => Action::of(action),
+fn report(run: &Run, node: &mut Node, at: Instant) -> Option<Box<Report>> {
+    let mut report = node.take_report(at)?;
+    if run.scenario.is_some() {
+        report
+            .events
+            .iter_mut()
+            .for_each(|(at, event)| restore_fate(run, *at, event));
     }
+    Some(Box::new(report))
 }
 
 /// Gives a sent message the fate that the network of a scenario has chosen. Its nodes have perfect links.

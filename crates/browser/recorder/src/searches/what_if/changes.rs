@@ -1,10 +1,11 @@
 //! Finds the changes that fit a passage, and turns a change into the actions of a branch.
 
+use ftqueue::{Operation, Write};
 use netem::LinkSettings;
 use node::protocol::{MessageAction, MessageSummary};
 use raft_core::{Duration, Instant, NodeId, Role, Rule, Timing};
 use story::diagnosis::{reaches_majority, works};
-use story::requests::just_before;
+use story::journal::{ActionId, Author, Journal, Record, just_before};
 use story::what_if::{Change, Hindrance, Kind, Messages};
 use story::{Claim, Detour};
 use timeline::{Flight, FlightEnd};
@@ -12,8 +13,8 @@ use trace::tape::ClusterAt;
 use trace::{SimulatedFault, UserAction};
 
 use super::WhatIfs;
-use crate::recording::{cuts_of_scenario, timing_of};
-use crate::run::Run;
+use crate::recording::{cuts_of_scenario, repetition, timing_of};
+use crate::run::{Mark, Run};
 use crate::searches::schedule::recorded_actions;
 
 /// The rules whose absence can show within one episode.
@@ -29,6 +30,9 @@ const RULES: [Rule; 8] = [
 ];
 /// The most nodes or waves of messages that are tried.
 const TRIES_MAX: usize = 4;
+
+/// An act that a what-if repeats, with its mark if the run knows its action.
+type Repeated = (Instant, UserAction, Option<Mark>);
 
 impl WhatIfs<'_> {
     /// Returns the changes of one kind that are worth a try, the most telling first.
@@ -196,20 +200,33 @@ impl WhatIfs<'_> {
     }
 
     /// Returns what was done to the run after an instant, up to the end of the passage, without what a change replaces.
-    pub(super) fn actions_after(&self, from: Instant, change: Option<Change>) -> Vec<(Instant, UserAction)> {
+    pub(super) fn actions_after(&self, from: Instant, change: Option<Change>) -> Vec<Repeated> {
         let mut all = Vec::new();
         for (part, until) in self
             .recording
             .lineage(self.run, self.passage.until)
             .take_while(|(_, until)| *until > from)
         {
-            let acts = match &part.branch {
-                Some(branch) => branch.acts.iter().skip(part.inherited_acts).cloned().collect(),
-                None => self.actions_on_nodes(part, from.max(part.left()), until),
+            let after = from.max(part.left());
+            let acts: Vec<Repeated> = match (&part.branch, &part.journal) {
+                (Some(branch), _) => {
+                    let own = branch
+                        .acts
+                        .iter()
+                        .zip(&branch.marks)
+                        .filter(|(_, mark)| !mark.is_inherited);
+                    own.map(|((at, act), mark)| (*at, act.clone(), Some(*mark))).collect()
+                }
+                (None, Some(journal)) => self.actions_in_journal(part, journal, after, until),
+                (None, None) => self
+                    .actions_on_nodes(part, after, until)
+                    .into_iter()
+                    .map(|(at, act)| (at, act, None))
+                    .collect(),
             };
-            all.splice(..0, acts.into_iter().filter(|(at, _)| from < *at && *at <= until));
+            all.splice(..0, acts.into_iter().filter(|(at, ..)| from < *at && *at <= until));
         }
-        all.retain_mut(|(at, act)| match (change, act) {
+        all.retain_mut(|(at, act, _)| match (change, act) {
             (Some(Change::Earlier(node, _)), UserAction::Crash(own)) => node != *own,
             (Some(Change::First(..)), UserAction::FireTimer(_)) => just_before(*at) != from,
             (Some(Change::CutOff(node)), UserAction::SetLink { from, to, .. }) => ![*from, *to].contains(&node),
@@ -222,20 +239,45 @@ impl WhatIfs<'_> {
         all
     }
 
-    /// Returns the actions of a run that is no branch, with the sides of a person's calls and the cuts of a scenario.
+    /// Returns the actions of a journal, and what only the nodes and clients have: the exact settings, and the calls of scripts.
+    fn actions_in_journal(&self, run: &Run, journal: &Journal, from: Instant, until: Instant) -> Vec<Repeated> {
+        let (mut acts, moment) = (Vec::new(), self.moment(until));
+        for (at, action) in journal.actions(until).filter(|(at, _)| *at > from) {
+            let own = action
+                .acts
+                .iter()
+                .filter_map(|act| match (repetition(act, &moment)?, action.beside) {
+                    (UserAction::Submit(operation), Some(id)) => {
+                        Some(UserAction::Simulate(SimulatedFault::Call(id, action.label, operation)))
+                    }
+                    (act, _) => Some(act),
+                });
+            acts.extend(own.map(|act| (at, act, Some(Mark::new(action.id, action.author)))));
+        }
+        let is_in_journal = |at: Instant, operation: &Operation| {
+            let mut at_once = journal.until(at).iter().rev().take_while(|(then, _)| *then == at);
+            at_once.any(|(_, record)| matches!(record, Record::Begun(.., own) if own == operation))
+                || matches!(operation, Operation::Write(Write::CreateQueue { label }) if journal.open_calls(at).iter().any(|call| call.action.label == Some(*label)))
+        };
+        let untold = recorded_actions(run, from, until)
+            .into_iter()
+            .filter(|(at, act)| match act {
+                UserAction::Submit(operation) => !is_in_journal(*at, operation),
+                UserAction::SetLink { .. } => journal.setup_at(*at) != journal.setup_at(from),
+                UserAction::SetTiming(_)
+                | UserAction::SetRules(_)
+                | UserAction::SetFeatures(_)
+                | UserAction::SetPriority(..) => true,
+                _ => false,
+            });
+        acts.extend(untold.map(|(at, act)| (at, act, Some(Mark::new(ActionId(0), Author::Page)))));
+        acts.sort_by_key(|(at, ..)| *at);
+        acts
+    }
+
+    /// Returns the actions of a run without a journal, with the cuts of a scenario.
     fn actions_on_nodes(&self, run: &Run, from: Instant, until: Instant) -> Vec<(Instant, UserAction)> {
         let mut acts = recorded_actions(run, from, until);
-        let confined = self.recording.confined_in(run);
-        // The branch itself continues the calls that have waited in line.
-        acts.retain(
-            |(_, act)| !matches!(act, UserAction::Submit(own) if confined.iter().any(|(_, call, _)| call == own)),
-        );
-        acts.extend(confined.iter().map(|(at, call, id)| {
-            (
-                *at,
-                UserAction::Simulate(SimulatedFault::SubmitBeside(*id, call.clone())),
-            )
-        }));
         if let Some(whole) = run.links() {
             // The nodes of a scenario have perfect links. Only the beginning of an episode can cut or repair any.
             acts.retain(|(_, act)| !matches!(act, UserAction::SetLink { .. }));

@@ -102,6 +102,42 @@ impl Chain<'_> {
         }
     }
 
+    /// Explains the item with this number among its equals. The last of them is from the last push, and so on.
+    pub(super) fn occurrence(&mut self, id: NodeId, wanted: Wanted, number: usize, at: Instant) {
+        let Wanted(queue, item) = wanted;
+        let count = |node: &Node| {
+            node.queues()
+                .queues()
+                .filter(|it| wanted.is_for(it.qid))
+                .flat_map(|it| it.items.iter())
+                .filter(|own| **own == item)
+                .count()
+        };
+        let Some(node) = self.node(id, at).filter(|node| (1..=count(node)).contains(&number)) else {
+            return self.item(id, queue, item, at);
+        };
+        let (mut seen, mut pushes) = (std::collections::BTreeSet::new(), Vec::new());
+        for (index, command) in commands(&node).filter(|(index, _)| *index <= node.view().last_applied) {
+            if let Command::Write {
+                session,
+                sequence,
+                write,
+                ..
+            } = command
+                && let Some((qid, items)) = write.pushes()
+                && wanted.is_for(qid)
+                && seen.insert((*session, *sequence))
+            {
+                pushes.extend(items.iter().filter(|own| **own == item).map(|_| index));
+            }
+        }
+        if let Some(index) = pushes.into_iter().nth_back(count(&node) - number) {
+            return self.application(id, index, Claim::Pushed(id, index, item), at);
+        }
+        self.add(at, Claim::ItemInSnapshot(id, item));
+        self.commit(id, node.view().snapshot_index(), at);
+    }
+
     /// Returns the entry of the last push of an item that a client has had answered. Snapshots may have replaced it since.
     fn answered_push(&self, wanted: Wanted, at: Instant) -> Option<LogIndex> {
         let is_push =

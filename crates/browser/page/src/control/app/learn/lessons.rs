@@ -13,6 +13,7 @@ use crate::control::learn::learning::{self, learning};
 use crate::control::{browser, stored_settings};
 use crate::state::learn::cues::{self, Start};
 use crate::state::learn::task_features::TaskFeatures;
+use crate::state::stage::player::Command;
 use crate::state::stage::player::Player;
 
 thread_local! {
@@ -62,7 +63,7 @@ impl App {
         let is_full = self.signals.tempo.get_untracked() == Tempo::Full || stored_settings::address_has("speed");
         let start = cues::start(&self.shown_story(), cue).filter(|_| !is_full && self.shows_story());
         match start {
-            Some(Start::Episode(number)) => self.replay(number),
+            Some(Start::Episode(number)) => self.command(Command::Replay(number)),
             Some(Start::Here) => Player::of(self).replay_from_here(),
             None => return self.learn(LearnRequest::PlayCue),
         }

@@ -1,72 +1,122 @@
-//! Feeds the story and the simple timeline with what a person does and what the nodes report.
+//! Gives the [`LiveStory`] what a person does and what the nodes report, and the recorder its journal.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, Ref, RefCell};
 
-use ftqueue::{Answer, Operation, QueueId};
 use leptos::prelude::*;
-use node::client::Failure;
-use node::protocol::Report;
-use raft_core::{Instant, NodeId};
-use story::lanes::Lanes;
-use story::{Action, Sentence, Story, Suggestion};
-use trace::UserAction;
+use node::codec;
+use page_protocol::ToRecorder;
+use raft_core::Instant;
+use story::journal::{Act, Action, ActionId, Author, Setup};
+use story::{Sentence, Story, Suggestion, keeps_log};
 
 use crate::control::app::{App, app};
-use crate::control::browser::announcer;
-use crate::control::browser::{self, Alarm};
+use crate::control::browser::{self, Alarm, announcer};
+use crate::control::nodes::previous_page;
 use crate::state::settings::Settings;
+use crate::state::stage::live_story::{Input, LiveStory};
 
-/// How often an open episode is looked at while no node reports anything, in wall milliseconds.
-const LOOK_MS: f64 = 100.0;
+/// How often a story that waits is looked at while no node reports anything, in wall milliseconds.
+const LOOK_MS: f64 = 25.0;
 
 /// The story of the live run.
 #[derive(Default)]
 pub(crate) struct Narration {
-    pub(crate) story: RefCell<Story>,
-    pub(crate) lanes: RefCell<Lanes>,
-    /// The queue that a person has used last.
-    pub(crate) queue: Cell<Option<QueueId>>,
-    /// The queue that a person has created, until a node has reported it.
-    pub(crate) created: Cell<Option<QueueId>>,
-    /// The instant of the gesture that the current task carries out. One gesture can be several actions.
-    gesture_at: Cell<Option<Instant>>,
-    /// The number of a person's operations that have no result yet.
-    calls: Cell<usize>,
-    /// The episode of a person's read that has no result yet, and its first instant.
-    read: Cell<Option<(u32, Instant)>>,
+    pub(crate) live: RefCell<LiveStory>,
+    /// What has happened before the views have loaded.
+    early: RefCell<Vec<(Instant, Input)>>,
     look: Alarm,
-    /// Set when the views exist. A direct call would make the whole story part of the first download.
-    update: Cell<Option<fn(&App)>>,
-    /// Set at the same time, for the same reason.
-    recover: Cell<Option<TellRecovery>>,
-    /// Returns the text that a person reads. Set at the same time, for the same reason.
-    pub(in crate::control::app) wording: Cell<Option<Wording>>,
+    pub(in crate::control::app) code: Cell<Option<StoryCode>>,
 }
 
-type TellRecovery = fn(&App, Instant);
-type Wording = fn(&Sentence) -> String;
+/// Set when the views exist. A direct call would make the whole story part of the first download.
+#[derive(Clone, Copy)]
+pub(in crate::control::app) struct StoryCode {
+    take: fn(&App, Instant, Input),
+    update: fn(&App),
+    /// Returns a sentence in the page's language.
+    pub(in crate::control::app) wording: fn(&Sentence) -> String,
+}
 
 impl App {
-    /// Starts to tell the story. Until now, the page has only noted the events of the nodes. `wording` returns a
-    /// sentence in the page's language.
-    pub(crate) fn start_story(&self, wording: Wording) {
-        self.narration.update.set(Some(App::update_story));
-        self.narration.recover.set(Some(App::tell_recovery));
-        self.narration.wording.set(Some(wording));
+    /// Starts to tell the story. `wording` returns a sentence in the page's language.
+    pub(crate) fn start_story(&self, wording: fn(&Sentence) -> String) {
+        let mut story = LiveStory::new(self.members().len() as u8, browser::processes().is_some());
+        story.note_setup(Instant(0), self.setup());
+        for (at, input) in self.narration.early.take() {
+            story.take(at, input);
+            story.end_gesture();
+        }
+        self.narration.live.replace(story);
+        self.narration.code.set(Some(StoryCode {
+            take: App::take_input,
+            update: App::update_story,
+            wording,
+        }));
         self.update_story();
+    }
+
+    /// Returns the story of the live run.
+    pub(crate) fn live_story(&self) -> Ref<'_, Story> {
+        Ref::map(self.narration.live.borrow(), |live| &live.teller.story)
+    }
+
+    /// Notes what happens at an instant, which is the present.
+    pub(in crate::control::app) fn note(&self, now: Instant, input: Input) {
+        match self.narration.code.get() {
+            Some(code) => (code.take)(self, now, input),
+            None => self.narration.early.borrow_mut().push((now, input)),
+        }
+    }
+
+    /// Notes an act on the live cluster, before it is carried out.
+    pub(in crate::control::app) fn note_act(&self, author: Author, act: Act) {
+        self.note(self.now(), Input::Act(author, act));
+    }
+
+    fn take_input(&self, now: Instant, input: Input) {
+        match input {
+            Input::Act(author, act) => _ = self.note_action(Action::new(ActionId(0), author, act)),
+            input => self.write_journal(|live| live.take(now, input)),
+        }
+    }
+
+    /// Notes an action, and returns its number. That of a person begins slow motion.
+    pub(in crate::control::app) fn note_action(&self, action: Action) -> ActionId {
+        let is_click =
+            action.author == Author::Person && !self.narration.live.borrow().joins(action.author, &action.acts[0]);
+        if is_click {
+            self.end_instant();
+        }
+        let now = self.now();
+        let id = self.write_journal(|live| live.act(now, action));
+        if is_click {
+            self.begin_slow_motion(now);
+            self.story_changed();
+        }
+        id
+    }
+
+    /// Changes the live story, and sends the new entries to the recorder. The acts of one task of the browser are one gesture.
+    fn write_journal<T>(&self, change: impl FnOnce(&mut LiveStory) -> T) -> T {
+        let mut live = self.narration.live.borrow_mut();
+        let had_gesture = live.has_gesture();
+        let result = change(&mut live);
+        if live.has_gesture() && !had_gesture {
+            browser::spawn(async {
+                app().narration.live.borrow_mut().end_gesture();
+                app().update_story();
+            });
+        }
+        for entry in live.take_unsent() {
+            self.send_to_recorder(&ToRecorder::Journal(codec::encode(&entry)));
+        }
+        result
     }
 
     /// Tells what the last reports have made true, if the story has started.
     pub(in crate::control::app) fn tell_reports(&self) {
-        if let Some(update) = self.narration.update.get() {
-            update(self);
-        }
-    }
-
-    /// Begins the episode of an action on the live cluster, if the story tells such actions.
-    pub(in crate::control::app) fn tell_action(&self, user_action: &UserAction) {
-        if let Some(action) = Action::of(user_action) {
-            self.tell(action);
+        if let Some(code) = self.narration.code.get() {
+            (code.update)(self);
         }
     }
 
@@ -77,64 +127,15 @@ impl App {
         for setting in self.signals.settings.get_untracked().as_told() {
             if !before.contains(&setting) && self.shows_you() {
                 self.leave_replay();
-                self.tell(Action::Set(setting));
+                self.note_act(Author::Person, Act::Set(setting));
             }
         }
-    }
-
-    /// Begins the episode of a person's operation, and returns its number. Pass it to [`App::tell_result`].
-    pub(in crate::control::app) fn tell_call(&self, operation: &Operation) -> u32 {
-        let narration = &self.narration;
-        let episode = self.tell(Action::Call(operation.clone()));
-        narration.calls.set(narration.calls.get() + 1);
-        if let Operation::Read(_) = operation {
-            narration.read.set(Some((episode, self.now())));
-        }
-        if let Some(qid) = operation.qid() {
-            narration.queue.set(Some(qid));
-        }
-        episode
-    }
-
-    /// Tells the result of a person's operation.
-    pub(in crate::control::app) fn tell_result(&self, episode: u32, result: &Result<Answer, Failure>) {
-        let narration = &self.narration;
-        narration.calls.set(narration.calls.get() - 1);
-        narration
-            .read
-            .set(narration.read.get().filter(|(of, _)| *of != episode));
-        if let Ok(Answer::Qid(qid)) = result {
-            narration.queue.set(Some(*qid));
-            self.note_created(*qid);
-        }
-        narration.story.borrow_mut().answered(episode, self.now(), result);
-        self.update_story();
-    }
-
-    fn tell(&self, action: Action) -> u32 {
-        let narration = &self.narration;
-        let at = narration.gesture_at.get().unwrap_or_else(|| {
-            browser::spawn(async {
-                app().narration.gesture_at.set(None);
-                app().update_story();
-            });
-            self.now()
-        });
-        let is_first = narration.gesture_at.replace(Some(at)).is_none();
-        // Each call has an episode of its own, and the reader goes to the last one.
-        let is_new = is_first || matches!(action, Action::Call(_));
-        let episode = narration.story.borrow_mut().begin(at, action, &self.live.borrow());
-        if is_new {
-            self.begin_slow_motion(at);
-        }
-        self.story_changed();
-        episode
     }
 
     /// Returns the one thing to try next, unless a person still watches something, or has stopped time.
     pub(crate) fn suggestion(&self) -> Option<Suggestion> {
         let is_free = !self.shows_past() && self.slowed().is_none() && !self.signals.stopped.get_untracked();
-        is_free.then(|| self.narration.story.borrow().suggestion(&self.live.borrow()))?
+        is_free.then(|| self.live_story().suggestion(&self.live.borrow()))?
     }
 
     /// Announces an event to screen readers, unless they read it in the story.
@@ -146,83 +147,66 @@ impl App {
 
     /// Reports whether a script or the load waits for an operation.
     pub(in crate::control::app) fn do_others_wait(&self) -> bool {
-        self.clients.borrow().waiting() > self.narration.calls.get()
+        self.clients.borrow().has_untold_call()
     }
 
     /// Reports whether a person has done anything that the story tells.
     pub(crate) fn has_person_acted(&self) -> bool {
-        let story = self.narration.story.borrow();
-        story.episodes().iter().any(|episode| !episode.heading.is_empty())
+        self.live_story()
+            .episodes()
+            .iter()
+            .any(|episode| episode.author == Some(Author::Person))
     }
 
     /// Returns when a person's read began, if one waits at the shown instant.
     pub(crate) fn read_since(&self) -> Option<Instant> {
-        let read = self.narration.read.get().filter(|_| !self.shows_past());
-        read.map(|(_, since)| since)
+        self.live_story().read_since().filter(|_| !self.shows_past())
     }
 
-    /// Stores a node's report. Returns whether anything changed except its timer.
-    pub(in crate::control::app) fn store_report(&self, id: NodeId, report: Report) -> bool {
-        let (mut story, mut lanes) = (self.narration.story.borrow_mut(), self.narration.lanes.borrow_mut());
-        let read_since = self.narration.read.get().map(|(_, since)| since);
-        story::store_report(
-            &mut story,
-            &mut lanes,
-            &mut self.live.borrow_mut(),
-            id,
-            report,
-            read_since,
-        )
-    }
-
-    /// Ends the lane of a node that has stopped.
-    pub(in crate::control::app) fn end_lane(&self, id: NodeId, at: Instant) {
-        if let Some(node) = self.live.borrow().node(id) {
-            self.narration.lanes.borrow_mut().follow(node, at);
+    fn setup(&self) -> Setup {
+        let (settings, live) = (self.signals.settings.get_untracked(), self.live.borrow());
+        Setup {
+            node_count: Some(live.nodes().count() as u8),
+            timing: settings.timing(),
+            rules: live.rules,
+            features: live.options.features,
+            has_disks: live.nodes().any(keeps_log),
+            delay_ms: settings.delay_ms.round() as u64,
+            loss_percent: settings.loss_percent.ceil() as u64,
         }
     }
 
     /// Adds the sentences that have come true, and adjusts the slow motion.
     fn update_story(&self) {
-        // The actions of a gesture are not all carried out yet.
-        if self.narration.gesture_at.get().is_some() {
+        let (now, setup) = (self.now(), self.setup());
+        self.write_journal(|live| live.note_setup(now, setup));
+        if self.narration.live.borrow().has_gesture() {
             return;
         }
-        let (now, timing) = (self.now(), self.signals.settings.with_untracked(|it| it.timing()));
-        if let Some(qid) = self.narration.created.get() {
-            self.note_created(qid);
-        }
-        let story = &self.narration.story;
-        if story.borrow_mut().update(now, &self.live.borrow(), &timing) {
+        if self.write_journal(|live| live.tell(now)) {
             self.story_changed();
+            let has_cut = self.live.borrow().nodes().any(|node| !node.cut.is_empty());
+            previous_page::set_interrupts(
+                self.shows_you() && has_cut,
+                self.shows_you() && self.clients.borrow().has_told_call(),
+            );
         }
-        if story.borrow().is_open() {
+        let (awaited, roll_call) = {
+            let live = self.narration.live.borrow();
+            (live.teller.awaited(), live.roll_call(now))
+        };
+        if let Some(since) = roll_call {
+            // A Worker holds its answer back while the page dozes.
+            self.fleet.borrow().set_page_dozes(false);
+            self.fleet.borrow().call_roll(since);
+        }
+        if awaited == Some(now) && self.signals.stopped.get_untracked() && self.live_story().is_open() {
+            self.end_instant();
+        }
+        if awaited.is_some() {
             self.narration.look.set(LOOK_MS, || app().update_story());
         }
         self.follow_story();
-    }
-
-    /// Remembers a new queue, unless a node has reported it. From then on, only the reports say whether it exists.
-    pub(crate) fn note_created(&self, qid: QueueId) {
-        let is_reported = self.live.borrow().nodes().any(|node| node.queues.count >= qid.0);
-        self.narration.created.set((!is_reported).then_some(qid));
-    }
-
-    /// Drops what the story tells after an instant, because the cluster was rolled back to it, or recovered then.
-    pub(in crate::control::app) fn roll_story_back(&self, at: Instant, is_recovery: bool) {
-        self.run_freely();
-        self.narration.created.set(None);
-        self.you.trail.borrow_mut().roll_back(at);
-        match self.narration.recover.get().filter(|_| is_recovery) {
-            Some(recover) => recover(self, at),
-            None => self.narration.story.borrow_mut().roll_back(at),
-        }
-        self.narration.lanes.borrow_mut().roll_back(at);
-        self.story_changed();
-    }
-
-    fn tell_recovery(&self, at: Instant) {
-        self.narration.story.borrow_mut().recover(at, &self.live.borrow());
     }
 
     pub(in crate::control::app) fn story_changed(&self) {

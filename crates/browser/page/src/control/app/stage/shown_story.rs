@@ -6,6 +6,7 @@ use node::codec;
 use page_protocol::{LIVE, Request, RunId};
 use raft_core::{Instant, NodeId};
 use story::cluster::Cluster;
+use story::journal::Journal;
 use story::lanes::Lanes;
 use story::{RunStory, Story, ToldRun};
 
@@ -41,8 +42,8 @@ impl App {
     pub(in crate::control::app) fn receive_story(&self, bytes: &[u8]) {
         let others = &self.other_stories;
         if let Some(told) = codec::decode::<ToldRun>(bytes).ok().filter(|_| others.are_wanted.get()) {
-            let narration = &self.narration;
-            (others.told).replace(told.after(&narration.story.borrow(), &narration.lanes.borrow()));
+            (others.told).replace(told.after(&self.live_story(), &self.narration.live.borrow().teller.lanes));
+            self.forget_choices();
             self.note_new_story();
             self.story_changed();
         }
@@ -71,7 +72,15 @@ impl App {
     pub(crate) fn shown_story(&self) -> Ref<'_, Story> {
         match self.other_story() {
             Some(other) => Ref::map(other, |other| &other.story),
-            None => self.narration.story.borrow(),
+            None => self.live_story(),
+        }
+    }
+
+    /// Returns the journal of the shown run.
+    pub(crate) fn shown_journal(&self) -> Ref<'_, Journal> {
+        match self.other_story() {
+            Some(other) => Ref::map(other, |other| &other.journal),
+            None => Ref::map(self.narration.live.borrow(), |live| &live.journal),
         }
     }
 
@@ -79,7 +88,7 @@ impl App {
     pub(crate) fn shown_lanes(&self) -> Ref<'_, Lanes> {
         match self.other_story() {
             Some(other) => Ref::map(other, |other| &other.lanes),
-            None => self.narration.lanes.borrow(),
+            None => Ref::map(self.narration.live.borrow(), |live| &live.teller.lanes),
         }
     }
 
@@ -99,13 +108,16 @@ impl App {
         let Some(moment) = past.moment.as_ref().filter(|_| self.is_simple()) else {
             return past;
         };
-        let told = self.other_stories.told.borrow();
+        let (told, at) = (self.other_stories.told.borrow(), moment.at);
         if moment.run == LIVE {
-            (self.narration.lanes.borrow()).complete(&mut past.flights, Instant(0), moment.at);
+            let live = self.narration.live.borrow();
+            live.teller.lanes.complete(&mut past.flights, Instant(0), at);
+            past.add_held_messages(&live.journal, at);
         } else if moment.run == told.run {
             // A message of the live run can have another fate in a branch.
             let since = told.shared_until.filter(|shared| *shared <= moment.at);
-            (told.lanes).complete(&mut past.flights, since.unwrap_or_default(), moment.at);
+            (told.lanes).complete(&mut past.flights, since.unwrap_or_default(), at);
+            past.add_held_messages(&told.journal, at);
         }
         past
     }

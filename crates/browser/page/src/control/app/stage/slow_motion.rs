@@ -14,7 +14,7 @@ use crate::control::learn::learning::learning;
 use crate::control::{browser, stored_settings};
 use crate::state::settings::Settings;
 use crate::state::stage::pace::Pace;
-use crate::state::stage::player::{Motion, Player, Slowed, Surroundings};
+use crate::state::stage::player::{Command, Motion, Player, Slowed, Surroundings};
 
 /// Above this speed, no eye can follow messages and timers.
 const FOLLOWED_RATE_MAX: f64 = 0.25;
@@ -31,6 +31,7 @@ macro_rules! forward {
 }
 
 forward! {
+    fn command(command: Command);
     fn slowed() -> Option<Slowed>;
     fn live_pace() -> Option<Pace>;
     fn is_time_held() -> bool;
@@ -41,12 +42,6 @@ forward! {
     fn follow_story();
     fn run_freely();
     fn end_slow_motion();
-    fn skip_slow_motion();
-    fn replay(episode: u32);
-    fn look_at_live(at: Instant);
-    fn look_at_run(run: RunId, at: Instant);
-    fn show_end();
-    fn show_present();
     fn end_replay();
     fn leave_replay();
     fn await_run();
@@ -56,8 +51,6 @@ forward! {
     fn shown_place() -> Option<Place>;
     fn is_looking_back() -> bool;
     fn previous_sentence() -> Option<(Place, Instant)>;
-    fn go_to_next_sentence();
-    fn go_to_sentence(place: Place, at: Instant);
     fn check_chosen_sentence();
 }
 
@@ -129,7 +122,7 @@ impl Surroundings for App {
     }
 
     fn live_story(&self) -> Ref<'_, Story> {
-        self.narration.story.borrow()
+        self.live_story()
     }
 
     fn reported_until(&self) -> Instant {
@@ -238,8 +231,11 @@ impl Surroundings for App {
     }
 
     fn wording(&self, sentence: &Sentence) -> String {
-        let wording = self.narration.wording.get();
-        wording.map(|wording| wording(sentence)).unwrap_or_default()
+        self.narration
+            .code
+            .get()
+            .map(|code| (code.wording)(sentence))
+            .unwrap_or_default()
     }
 
     fn notify(&self, text: String) {

@@ -1,26 +1,26 @@
 //! The client of a person on the stage: where it stands, and which nodes its calls reach.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 
-use ftqueue::Operation;
 use leptos::prelude::*;
-use page_protocol::ToRecorder;
 use raft_core::{Duration, Instant, NodeId};
 use story::Suggestion;
-use story::client_talks::{Exchange, Talk};
+use story::client_talks::Talk;
+use story::journal::{QueueName, Record};
+use story::viewpoint::Viewpoint;
 
 use crate::control::app::App;
 use crate::control::browser;
-use crate::control::nodes::clients::Errand;
-use crate::state::stage::client_trail::ClientTrail;
+use crate::state::stage::live_story::Input;
 use crate::state::stage::player::Player;
 
 /// The state of *You*.
 #[derive(Default)]
 pub(in crate::control::app) struct You {
-    pub(in crate::control::app) trail: RefCell<ClientTrail>,
     /// The node whose side a person has taken at an earlier instant or in a branch.
     in_past: Cell<Option<NodeId>>,
+    /// The queue that they have chosen there.
+    queue_in_past: Cell<Option<QueueName>>,
     /// Whether time stands because of *Cut*.
     pub(in crate::control::app) waits_at_cut: Cell<bool>,
 }
@@ -28,41 +28,56 @@ pub(in crate::control::app) struct You {
 impl App {
     /// Returns the node beside which the person stands at the shown instant: the leader of their side, if it has one.
     pub(crate) fn your_node(&self) -> NodeId {
-        let (cluster, trail) = (self.shown(), self.you.trail.borrow());
-        let stood = if self.shows_past() {
-            self.you
-                .in_past
-                .get()
-                .or_else(|| self.senders_node())
-                .or(trail.place_at(self.shown_at()))
-        } else {
-            trail.place_at(Instant::NEVER)
-        };
-        let stood = stood.filter(|id| cluster.node(*id).is_some()).unwrap_or(NodeId(1));
-        cluster.leader_beside(stood).map_or(stood, |leader| leader.id)
-    }
-
-    /// Returns where the person of an opened run stood: on the side of their last call, or else beside the leader.
-    fn senders_node(&self) -> Option<NodeId> {
-        let (told, at) = (
-            self.other_story().filter(|told| told.shared_until.is_none())?,
-            self.shown_at(),
-        );
-        let called = told
-            .story
-            .episodes()
-            .iter()
-            .rev()
-            .find_map(|it| it.beside.filter(|_| it.began <= at));
-        called.or(self.shown().leader().map(|leader| leader.id))
+        let chosen = self.you.in_past.get().filter(|_| self.shows_past());
+        self.shown()
+            .node_at_place(chosen.or_else(|| self.shown_journal().place_at(self.shown_at())))
     }
 
     /// Notes where the person stands in the present, so that a replay shows them there.
     pub(in crate::control::app) fn note_your_place(&self) {
         if self.shows_story() && !self.shows_past() {
             self.you.in_past.set(None);
-            let beside = self.your_node();
-            self.you.trail.borrow_mut().walk(self.now(), beside);
+            self.forget_choices();
+            self.walk_to(self.your_node());
+        }
+    }
+
+    fn walk_to(&self, id: NodeId) {
+        if self.shown_journal().place_at(Instant::NEVER) != Some(id) {
+            self.note(self.now(), Input::Record(Record::Place(id)));
+        }
+    }
+
+    /// Returns the queue that the person wants to see at the shown instant.
+    pub(crate) fn your_queue(&self) -> Option<QueueName> {
+        self.you
+            .queue_in_past
+            .get()
+            .filter(|_| self.shows_past())
+            .or_else(|| self.shown_journal().queue_at(self.shown_at()))
+    }
+
+    /// Shows another queue.
+    pub(crate) fn choose_queue(&self, name: QueueName) {
+        if self.shows_past() {
+            self.you.queue_in_past.set(Some(name));
+        } else {
+            self.note(self.now(), Input::Record(Record::Queue(name)));
+        }
+        self.touch();
+    }
+
+    /// Lets the journal decide again which queue an earlier instant shows.
+    pub(in crate::control::app) fn forget_choices(&self) {
+        self.you.queue_in_past.set(None);
+    }
+
+    /// Returns what the journal says of the shown instant, with what the person has chosen there.
+    pub(crate) fn viewpoint(&self) -> Viewpoint {
+        Viewpoint {
+            place: Some(self.your_node()),
+            queue: self.your_queue(),
+            ..self.shown_journal().viewpoint(self.shown_at())
         }
     }
 
@@ -71,7 +86,7 @@ impl App {
         if self.shows_past() {
             self.you.in_past.set(Some(id));
         } else {
-            self.you.trail.borrow_mut().walk(self.now(), id);
+            self.walk_to(id);
         }
         self.touch();
     }
@@ -94,27 +109,6 @@ impl App {
             (talk.node, talk.message) = (None, None);
         }
         talk
-    }
-
-    /// Binds the call that has just begun this episode to the person's side, if the page shows them.
-    pub(in crate::control::app) fn errand(&self, episode: u32, operation: &Operation) -> Option<Errand> {
-        let beside = self.shows_you().then(|| self.your_node())?;
-        (self.narration.story.borrow_mut()).confine_call(episode, beside, &self.live.borrow());
-        self.send_to_recorder(&ToRecorder::Confined(self.now(), operation.clone(), beside));
-        Some(Errand { episode, beside })
-    }
-
-    /// Tells the ring and the story what the client has exchanged with the nodes.
-    pub(in crate::control::app) fn note_exchanges(&self, now: Instant, exchanges: Vec<(Errand, NodeId, Exchange)>) {
-        for (errand, node, exchange) in exchanges {
-            let beside = self.you.trail.borrow().place_at(Instant::NEVER).unwrap_or(node);
-            let (mut story, live) = (self.narration.story.borrow_mut(), self.live.borrow());
-            if matches!(exchange, Exchange::Request(..)) || live.side_of(beside).contains(&node) {
-                story.note_exchange(errand.episode, now, node, &exchange, &live);
-            }
-            self.narration.lanes.borrow_mut().talks.add(now, node, exchange);
-            self.redraw();
-        }
     }
 
     /// Tells the clients which nodes are on each side of a cut.
@@ -150,7 +144,7 @@ impl App {
         let next = self.suggestion();
         let is_at_cut = next == Some(Suggestion::RepairAll) || (self.you.waits_at_cut.get() && !self.shows_past());
         let beside = (is_at_cut && self.shows_you()).then(|| self.your_node());
-        let story = self.narration.story.borrow();
+        let story = self.live_story();
         (beside.and_then(|beside| story.suggestion_at_cut(&self.live.borrow(), beside))).or(next)
     }
 }

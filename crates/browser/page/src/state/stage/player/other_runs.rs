@@ -1,21 +1,11 @@
 //! Plays a run other than the live one: from an action, from the shown instant or from its beginning, to its end.
 
-use page_protocol::{LIVE, RunId};
+use page_protocol::LIVE;
 use raft_core::Instant;
 use story::{Place, Tempo};
 
+use super::playhead::{Awaited, Playhead};
 use super::{Player, Surroundings};
-
-/// A run that is played as soon as it is shown with its story.
-#[derive(Clone, Copy)]
-pub(super) enum Awaited {
-    /// The branch of an action at this instant. The page still has the story from before the action.
-    Action(Instant),
-    /// That branch, once a new story has arrived.
-    Branch(Instant),
-    /// Any run but this one.
-    OtherThan(RunId),
-}
 
 impl<S: Surroundings> Player<'_, S> {
     /// Prepares for a person's action. Returns whether it belongs in a branch, because the past is shown.
@@ -32,31 +22,37 @@ impl<S: Surroundings> Player<'_, S> {
     fn await_branch(self) {
         self.end_replay();
         let awaited = Awaited::Action(self.page.shown_at());
-        self.motion().awaited.set(self.page.shows_story().then_some(awaited));
+        if self.page.shows_story() {
+            self.set_playhead(Playhead::Awaiting(awaited, false));
+        }
     }
 
     /// Lets the branch of the last action stand at its first sentence, until the person acts again or goes on.
     pub fn hold_branch(self) {
-        self.motion().is_awaited_held.set(true);
+        if let Playhead::Awaiting(awaited, _) = self.playhead() {
+            self.set_playhead(Playhead::Awaiting(awaited, true));
+        }
     }
 
     /// Plays the next run that the recorder shows, if the page shows its story.
     pub fn await_run(self) {
         self.end_replay();
         let awaited = Awaited::OtherThan(self.page.shown_run());
-        self.motion().awaited.set(self.page.is_simple().then_some(awaited));
+        if self.page.is_simple() {
+            self.set_playhead(Playhead::Awaiting(awaited, false));
+        }
     }
 
     /// Notes that the recorder has sent a story.
     pub fn note_new_story(self) {
-        if let Some(Awaited::Action(at)) = self.motion().awaited.get() {
-            self.motion().awaited.set(Some(Awaited::Branch(at)));
+        if let Playhead::Awaiting(Awaited::Action(at), is_held) = self.playhead() {
+            self.set_playhead(Playhead::Awaiting(Awaited::Branch(at), is_held));
         }
     }
 
     /// Starts to play the awaited run, if it has arrived.
     pub fn play_awaited_run(self) {
-        let Some((awaited, told)) = self.motion().awaited.get().zip(self.page.other_story()) else {
+        let (Playhead::Awaiting(awaited, is_held), Some(told)) = (self.playhead(), self.page.other_story()) else {
             return;
         };
         let at = self.page.shown_at();
@@ -74,7 +70,7 @@ impl<S: Surroundings> Player<'_, S> {
             return;
         };
         drop(told);
-        if self.motion().is_awaited_held.get() {
+        if is_held {
             self.go_to_sentence(
                 Place {
                     episode,
@@ -95,7 +91,7 @@ impl<S: Surroundings> Player<'_, S> {
             .page
             .other_story()
             .is_some_and(|told| self.page.shown_at() >= told.until);
-        is_end && self.motion().replay.get().is_none() && self.motion().chosen.get().is_none()
+        is_end && self.replaying().is_none() && self.chosen().is_none()
     }
 
     /// Plays the shown run again, from its first episode that the live run does not have.

@@ -5,36 +5,16 @@ use raft_core::{Duration, Instant};
 use story::cluster::Node;
 use story::{Episode, Place, Reader};
 
+use super::playhead::{Playhead, Replay};
 use super::{Player, Surroundings};
-use crate::state::stage::pace::Pacer;
 
 /// The most wall milliseconds that count between two instants of a replay.
 const STEP_MS_MAX: f64 = 100.0;
 /// How long a new replay expects the recorder's answers to earlier requests, in wall milliseconds.
 const EARLIER_ANSWERS_MS: f64 = 1_500.0;
 
-/// A replay that runs or is paused.
-#[derive(Clone, Copy)]
-pub(super) struct Replay {
-    pub(super) run: RunId,
-    /// The instant that the recorder was asked for, and the one that was shown then.
-    asked: Instant,
-    before: Option<Instant>,
-    /// The wall time of that question, in milliseconds.
-    asked_wall_ms: f64,
-    /// Whether the recorder has answered this replay. Until then, its answers can be for earlier requests.
-    is_answered: bool,
-    until: Instant,
-    pub(super) pacer: Pacer,
-    pub(super) reader: Reader,
-    pub(super) is_paused: bool,
-    /// Whether it stands in for the slow motion of server processes.
-    pub(super) is_unasked: bool,
-}
-
 impl<S: Surroundings> Player<'_, S> {
-    /// Replays an episode of the shown run in slow motion. Then the live run shows its present, and any other run goes on.
-    pub fn replay(self, episode: u32) {
+    pub(super) fn replay(self, episode: u32) {
         let began = self.page.shown_story().episode(episode).map(|it| it.began);
         if let Some(began) = began {
             self.replay_rest(Place { episode, told: 0 }, began);
@@ -65,7 +45,7 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Reports whether a replay runs or is paused.
     pub fn is_replaying(self) -> bool {
-        self.motion().replay.get().is_some()
+        self.replaying().is_some()
     }
 
     /// Returns the last instant of an episode of the shown run.
@@ -94,7 +74,7 @@ impl<S: Surroundings> Player<'_, S> {
         let before = self.page.shown().moment.as_ref().map(|moment| moment.at);
         let run = if is_unasked { LIVE } else { self.page.shown_run() };
         self.look_at_run(run, from);
-        self.motion().replay.set(Some(Replay {
+        self.set_playhead(Playhead::Replaying(Replay {
             run,
             asked: from,
             before,
@@ -114,29 +94,21 @@ impl<S: Surroundings> Player<'_, S> {
         }
     }
 
-    /// Shows an instant of the live run, and ends a replay.
-    pub fn look_at_live(self, at: Instant) {
-        self.look_at_run(LIVE, at);
-    }
-
-    /// Shows an instant of a run, and ends a replay.
-    pub fn look_at_run(self, run: RunId, at: Instant) {
+    pub(super) fn look_at_run(self, run: RunId, at: Instant) {
         self.end_replay();
         // The recorder may be on its way to another run than the shown one.
         self.page.request(Request::Show(run));
         self.page.request(Request::LookAt(Some(at)));
     }
 
-    /// Shows the end of the shown story, and ends a replay. For the live run, that is the present.
-    pub fn show_end(self) {
+    pub(super) fn show_end(self) {
         match self.page.shown_run() {
             LIVE => self.show_present(),
             run => self.look_at_run(run, self.page.story_end()),
         }
     }
 
-    /// Shows the present of the live run, and ends a replay.
-    pub fn show_present(self) {
+    pub(super) fn show_present(self) {
         self.end_replay();
         self.page.request(Request::Show(LIVE));
         self.page.request(Request::LookAt(None));
@@ -146,7 +118,7 @@ impl<S: Surroundings> Player<'_, S> {
     pub fn step_replay(self) {
         let motion = self.motion();
         let shown = self.page.shown().moment.as_ref().map(|it| (it.run, it.at, it.end));
-        if let Some(mut replay) = motion.replay.get() {
+        if let Some(mut replay) = self.replaying() {
             let has_left_run = replay.run != LIVE && replay.run != self.page.shown_run();
             let expects_others = !replay.is_answered && self.page.wall_ms() - replay.asked_wall_ms < EARLIER_ANSWERS_MS;
             if let Some((run, at, end)) = shown
@@ -157,7 +129,7 @@ impl<S: Surroundings> Player<'_, S> {
                 // The recording can end before the present.
                 let is_at_end = at < replay.asked;
                 if is_at_end && run == LIVE && self.does_recording_grow() {
-                    motion.replay.set(Some(replay));
+                    self.set_playhead(Playhead::Replaying(replay));
                     // The recorder gives up an instant whose inputs are late.
                     self.page.request(Request::LookAt(Some(replay.asked)));
                 } else {
@@ -168,7 +140,7 @@ impl<S: Surroundings> Player<'_, S> {
                 self.end_replay();
             }
         }
-        motion.is_stepping.set(motion.replay.get().is_some());
+        motion.is_stepping.set(self.replaying().is_some());
         if motion.is_stepping.get() {
             self.page.schedule_step();
         }
@@ -223,22 +195,19 @@ impl<S: Surroundings> Player<'_, S> {
                 }
             }
         }
-        self.motion().replay.set(Some(*replay));
+        self.set_playhead(Playhead::Replaying(*replay));
     }
 
     /// Ends a replay at the shown instant.
     pub fn end_replay(self) {
-        self.motion().awaited.set(None);
-        self.motion().is_awaited_held.set(false);
-        self.motion().chosen.set(None);
-        self.motion().replay.set(None);
+        self.set_playhead(Playhead::Free);
         self.page.touch();
     }
 
     /// Shows the present at once if the live run is replayed, because an action is meant for the real cluster. A person
     /// who wants a branch chooses an instant first.
     pub fn leave_replay(self) {
-        if self.motion().replay.get().is_some_and(|replay| replay.run == LIVE) {
+        if self.replaying().is_some_and(|replay| replay.run == LIVE) {
             self.show_present();
             self.page.drop_past();
         }

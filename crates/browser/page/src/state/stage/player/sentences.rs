@@ -1,27 +1,22 @@
 //! The sentence that the simple layout shows: time waits for it, and a person can turn to the one before or after it.
 
-use page_protocol::{LIVE, RunId};
+use page_protocol::LIVE;
 use raft_core::Instant;
+use story::journal::Author;
 use story::{Place, Reader, Sentence, Story, Tempo};
 
+use super::playhead::{Chosen, Playhead};
 use super::{Player, Surroundings};
 
-/// An earlier sentence that a person has turned to.
-#[derive(Clone, Copy)]
-pub(super) struct Chosen {
-    run: RunId,
-    place: Place,
-    at: Instant,
-    /// Whether the recorder has shown its instant.
-    is_reached: bool,
-}
+/// The longest wait at a sentence of the present while further calls wait in line, in wall milliseconds. The story must catch up.
+const IN_LINE_MS: f64 = 300.0;
 
 impl<S: Surroundings> Player<'_, S> {
     /// Returns the place of the shown sentence.
     pub fn shown_place(self) -> Option<Place> {
-        let (motion, story) = (self.motion(), self.page.shown_story());
-        let replayed = motion.replay.get().map(|replay| (replay.run, replay.reader.place()));
-        let own = replayed.or(motion.chosen.get().map(|chosen| (chosen.run, chosen.place)));
+        let story = self.page.shown_story();
+        let replayed = self.replaying().map(|replay| (replay.run, replay.reader.place()));
+        let own = replayed.or(self.chosen().map(|chosen| (chosen.run, chosen.place)));
         // A late answer of the recorder can show another run, or bring a new story of this one.
         let is_told = |place: Place| {
             story
@@ -37,20 +32,24 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Returns the instant of the chosen sentence of the shown run. The recorder may not have shown it yet.
     pub(super) fn chosen_at(self) -> Option<Instant> {
-        let chosen = self.motion().chosen.get()?;
+        let chosen = self.chosen()?;
         (chosen.run == self.page.shown_run()).then_some(chosen.at)
     }
 
     fn live_place(self) -> Option<Place> {
-        let read = self.motion().reader.get().map(|reader| reader.place());
+        let read = self
+            .motion()
+            .reader
+            .get()
+            .map(|reader| reader.place())
+            .filter(|place| place.episode > 0);
         read.or_else(|| self.page.live_story().place_at(Instant::NEVER))
     }
 
     /// Reports whether a person follows the story at an earlier instant, or in another run.
     pub fn is_looking_back(self) -> bool {
         let is_earlier = self.page.shows_past();
-        self.page.shows_story()
-            && (is_earlier || self.motion().replay.get().is_some() || self.motion().chosen.get().is_some())
+        self.page.shows_story() && (is_earlier || self.replaying().is_some() || self.chosen().is_some())
     }
 
     /// Lets a reader go on up to an instant; with `is_step`, by at most one sentence. Reports whether time must stand.
@@ -58,6 +57,11 @@ impl<S: Surroundings> Player<'_, S> {
         let tempo = self.page.shows_story().then_some(self.page.tempo());
         let wait_ms = |sentence: &Sentence| {
             let wait_ms = tempo.unwrap_or(Tempo::Quick).wait_ms(&self.page.wording(sentence));
+            let wait_ms = if until == Instant::NEVER && self.page.has_call_in_line() {
+                wait_ms.min(IN_LINE_MS)
+            } else {
+                wait_ms
+            };
             wait_ms.max(f64::from(u8::from(is_step)))
         };
         let before = reader.place();
@@ -71,6 +75,19 @@ impl<S: Surroundings> Player<'_, S> {
     /// Goes on in the story of the present. Reports whether time must stand.
     pub(super) fn read_on(self) -> bool {
         let (motion, is_paused) = (self.motion(), self.page.is_stopped());
+        // Whoever clicks again has stopped reading the earlier sentences.
+        let clicked = self
+            .page
+            .live_story()
+            .episodes()
+            .iter()
+            .rfind(|it| it.author == Some(Author::Person))
+            .map(|it| it.number);
+        if let Some(episode) =
+            clicked.filter(|episode| motion.reader.get().is_some_and(|it| it.place().episode < *episode))
+        {
+            motion.reader.set(Some(Reader::new(Place { episode, told: 0 })));
+        }
         // A pause keeps the sentence, but an action during the pause gets its first one.
         let Some(mut reader) = motion.reader.get().filter(|it| !is_paused || it.place().told == 0) else {
             return false;
@@ -88,9 +105,9 @@ impl<S: Surroundings> Player<'_, S> {
     /// Changes the reader of the shown sentence, if there is one.
     pub(super) fn with_reader(self, change: impl FnOnce(&mut Reader)) {
         let motion = self.motion();
-        if let Some(mut replay) = motion.replay.get() {
+        if let Some(mut replay) = self.replaying() {
             change(&mut replay.reader);
-            motion.replay.set(Some(replay));
+            self.set_playhead(Playhead::Replaying(replay));
         } else if let Some(mut reader) = motion.reader.get() {
             change(&mut reader);
             motion.reader.set(Some(reader));
@@ -102,8 +119,7 @@ impl<S: Surroundings> Player<'_, S> {
         self.page.shown_story().before(self.shown_place()?)
     }
 
-    /// Goes to the next sentence. In the present, time runs until there is one.
-    pub fn go_to_next_sentence(self) {
+    pub(super) fn go_to_next_sentence(self) {
         let slowed = self.slowed();
         if !self.is_looking_back() || slowed.is_some_and(|replay| !replay.is_paused) {
             self.with_reader(Reader::hurry);
@@ -122,14 +138,13 @@ impl<S: Surroundings> Player<'_, S> {
         }
     }
 
-    /// Shows a sentence and its instant.
-    pub fn go_to_sentence(self, place: Place, at: Instant) {
+    pub(super) fn go_to_sentence(self, place: Place, at: Instant) {
         if let Err(why) = self.page.may_ask_recorder() {
             return self.page.notify(format!("There is nothing to replay: {why}"));
         }
         let (run, is_reached) = (self.page.shown_run(), false);
         self.look_at_run(run, at);
-        self.motion().chosen.set(Some(Chosen {
+        self.set_playhead(Playhead::AtSentence(Chosen {
             run,
             place,
             at,
@@ -140,14 +155,16 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Forgets the chosen sentence when a person has left its instant.
     pub fn check_chosen_sentence(self) {
-        let Some(mut chosen) = self.motion().chosen.get() else {
+        let Some(mut chosen) = self.chosen() else {
             return;
         };
         let is_there =
             (self.page.shown().moment.iter()).any(|it| it.run == chosen.run && it.at == chosen.at.min(it.end));
         chosen.is_reached |= is_there;
-        self.motion()
-            .chosen
-            .set((is_there || !chosen.is_reached).then_some(chosen));
+        self.set_playhead(if is_there || !chosen.is_reached {
+            Playhead::AtSentence(chosen)
+        } else {
+            Playhead::Free
+        });
     }
 }

@@ -13,7 +13,7 @@ use raft_core::Instant;
 use recorder::Recorder;
 use story::cluster::Cluster;
 use story::lanes::Lanes;
-use story::{Action, RunStory, Sentence, Story, Tempo, ToldRun};
+use story::{Act, RunStory, Sentence, Story, Tempo, ToldRun};
 use trace::UserAction;
 use trace::tape::NodeSegment;
 
@@ -39,7 +39,7 @@ pub(super) struct Page<'a> {
     clock: RefCell<Clock>,
     is_stopped: Cell<bool>,
     stage: RefCell<Stage<'a>>,
-    lanes: RefCell<Lanes>,
+
     reported: Cell<Instant>,
     is_roll_called: Cell<bool>,
     past: RefCell<Option<Cluster>>,
@@ -72,7 +72,7 @@ impl<'a> Page<'a> {
             clock: RefCell::new(clock),
             is_stopped: Cell::default(),
             stage: RefCell::new(stage),
-            lanes: RefCell::default(),
+
             reported: Cell::default(),
             is_roll_called: Cell::default(),
             past: RefCell::default(),
@@ -93,7 +93,7 @@ impl<'a> Page<'a> {
     }
 
     /// Carries out the actions that a gesture has at the shown instant: on the live nodes, or in a branch.
-    pub(super) fn act(&self, gesture: &dyn Fn(&Cluster) -> Vec<Action>) {
+    pub(super) fn act(&self, gesture: &dyn Fn(&Cluster) -> Vec<Act>) {
         let is_in_branch = self.player().begin_action();
         let actions = gesture(&self.shown());
         for (position, action) in actions.into_iter().enumerate() {
@@ -101,19 +101,17 @@ impl<'a> Page<'a> {
                 self.send(ToRecorder::Act(user_action(action)));
                 continue;
             }
-            let Some(episode) = self.stage.borrow_mut().begin(&action) else {
-                return;
-            };
+            let is_call = matches!(action, Act::Call(_));
+            self.stage.borrow_mut().carry_out(action);
             if position == 0 {
                 self.player().begin_slow_motion(self.now());
             }
-            if let Action::Call(_) = action {
+            if is_call {
                 self.player().pace_request(self.now());
             }
-            self.stage.borrow_mut().carry_out(action, episode);
         }
         if !is_in_branch {
-            self.stage.borrow_mut().update();
+            self.stage.borrow_mut().live.end_gesture();
             self.player().follow_story();
         }
     }
@@ -148,19 +146,15 @@ impl<'a> Page<'a> {
     /// Lets the nodes catch up with the clock. Returns whether one has reported.
     fn run_nodes(&self) -> bool {
         let (now, mut stage) = (self.now(), self.stage.borrow_mut());
-        let (before, was_open) = (stage.world.now(), stage.story.is_open());
+        let before = stage.world.now();
         stage.run(now.since(before));
         assert!(!stage.is_wrecked());
-        let mut lanes = self.lanes.borrow_mut();
-        for flight in stage.cluster.flights.between(before, now) {
-            let is_new = flight.sent >= before && lanes.messages().all(|known| known.id != flight.id);
-            if is_new && (was_open || Lanes::elects(&flight.summary)) {
-                lanes.add(flight, &stage.cluster, None);
-            }
-        }
         let is_roll_called = self.is_roll_called.take();
         if is_roll_called {
             self.reported.set(now);
+        }
+        for entry in stage.live.take_unsent() {
+            self.send(ToRecorder::Journal(codec::encode(&entry)));
         }
         let segments = stage.world.take_segments();
         let has_reports = is_roll_called || !segments.is_empty();
@@ -195,7 +189,8 @@ impl<'a> Page<'a> {
                     FromRecorder::Shown(shown) => self.show(shown.map(|shown| Cluster::at(*shown, &self.live()))),
                     FromRecorder::Story(bytes) => {
                         let told: ToldRun = codec::decode(&bytes).unwrap();
-                        self.told.replace(told.after(&self.live_story(), &self.lanes.borrow()));
+                        self.told
+                            .replace(told.after(&self.live_story(), &self.stage.borrow().live.teller.lanes));
                         self.player().note_new_story();
                     }
                     FromRecorder::Notice(text) => self.notify(text),
@@ -238,12 +233,12 @@ fn asks(message: &ToRecorder) -> bool {
     )
 }
 
-fn user_action(action: Action) -> UserAction {
+fn user_action(action: Act) -> UserAction {
     match action {
-        Action::Crash(id) => UserAction::Crash(id),
-        Action::Start(id) => UserAction::Start(id),
-        Action::Call(operation) => UserAction::Submit(operation),
-        Action::Link { from, to, cut } => {
+        Act::Crash(id) => UserAction::Crash(id),
+        Act::Start(id) => UserAction::Start(id),
+        Act::Call(operation) => UserAction::Submit(operation),
+        Act::Link { from, to, cut } => {
             let settings = LinkSettings {
                 cut,
                 ..LinkSettings::PERFECT
@@ -302,7 +297,7 @@ impl Surroundings for Page<'_> {
     }
 
     fn live_story(&self) -> Ref<'_, Story> {
-        Ref::map(self.stage.borrow(), |stage| &stage.story)
+        Ref::map(self.stage.borrow(), Stage::story)
     }
 
     fn reported_until(&self) -> Instant {
@@ -355,7 +350,10 @@ impl Surroundings for Page<'_> {
     }
 
     fn shown_lanes(&self) -> Ref<'_, Lanes> {
-        (self.other_story()).map_or_else(|| self.lanes.borrow(), |other| Ref::map(other, |it| &it.lanes))
+        (self.other_story()).map_or_else(
+            || Ref::map(self.stage.borrow(), |stage| &stage.live.teller.lanes),
+            |other| Ref::map(other, |it| &it.lanes),
+        )
     }
 
     fn story_end(&self) -> Instant {

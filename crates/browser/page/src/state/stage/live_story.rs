@@ -1,0 +1,218 @@
+//! Writes the journal of the live run, and tells its story as far as all nodes have reported.
+//!
+//! Reports arrive in any order. For example, that of Node 2 about 100 ms can come after that of Node 3 about 110 ms. So the story stays
+//! behind the slowest node, and the page calls the roll when a sentence waits for a node that has nothing to report.
+
+use node::protocol::Report;
+use raft_core::{Duration, Instant, NodeId};
+use story::journal::{Act, Action, ActionId, Author, Entry, Journal, Record, Setup};
+use story::{NodeNews, Teller};
+
+/// From this lag on, the story wants a roll call even if no sentence waits. A paused node reports nothing by itself.
+const LAG_ASKED: Duration = Duration::from_millis(2_000);
+/// From this lag on, it goes on without a node that does not answer.
+const LAG_MAX: Duration = Duration::from_millis(10_000);
+
+/// What the page tells the live story.
+#[derive(Debug)]
+pub enum Input {
+    /// An act that is about to be carried out.
+    Act(Author, Act),
+    /// Any other record of the journal.
+    Record(Record),
+    /// A node has got the message with which it boots.
+    Booting(NodeId),
+    /// The report of a node.
+    Report(NodeId, Box<Report>),
+    /// A node has answered a roll call: it has reported everything before this instant.
+    Reported(NodeId, Instant),
+    /// The cluster goes on from here: after a recovery if the flag is set, and else after a rollback.
+    Resumed(bool),
+}
+
+/// The journal and the story of the live run.
+#[derive(Debug, Default)]
+pub struct LiveStory {
+    /// The journal.
+    pub journal: Journal,
+    /// The story and the lanes.
+    pub teller: Teller,
+    /// Whether the nodes are servers. They answer no roll call, so the story takes their reports as they come.
+    has_servers: bool,
+    running: Vec<Heard>,
+    /// The action that further acts can join, with its instant.
+    gesture: Option<(Instant, Action)>,
+    last_id: ActionId,
+    setup: Option<Setup>,
+    /// The entries that the recorder does not have yet.
+    unsent: Vec<Entry>,
+}
+
+/// What the page has heard from a running node.
+#[derive(Debug)]
+struct Heard {
+    id: NodeId,
+    /// No report about an earlier instant is missing.
+    until: Instant,
+    has_state: bool,
+}
+
+impl LiveStory {
+    /// Starts with so many nodes, which are down.
+    pub fn new(count: u8, has_servers: bool) -> LiveStory {
+        LiveStory {
+            teller: Teller::new(Instant(0), count),
+            has_servers,
+            ..LiveStory::default()
+        }
+    }
+
+    /// Takes what happens at the present instant.
+    pub fn take(&mut self, now: Instant, input: Input) {
+        match input {
+            Input::Act(author, act) => drop(self.act(now, Action::new(ActionId(0), author, act))),
+            Input::Record(record) => self.write(now, record),
+            Input::Booting(id) => {
+                self.forget(id);
+                self.running.push(Heard {
+                    id,
+                    until: now,
+                    has_state: false,
+                });
+            }
+            Input::Report(id, report) => {
+                let Some(heard) = self.running.iter_mut().find(|heard| heard.id == id) else {
+                    return;
+                };
+                heard.until = heard.until.max(report.now);
+                let at = if self.has_servers {
+                    report.now.min(now)
+                } else {
+                    report.now
+                };
+                let is_first = !std::mem::replace(&mut heard.has_state, true);
+                self.teller.hear(
+                    at,
+                    id,
+                    if is_first {
+                        NodeNews::Began(report)
+                    } else {
+                        NodeNews::Report(report)
+                    },
+                );
+            }
+            Input::Reported(id, until) => {
+                if let Some(heard) = self.running.iter_mut().find(|heard| heard.id == id) {
+                    heard.until = heard.until.max(until);
+                }
+            }
+            Input::Resumed(is_recovery) => {
+                self.journal.roll_back(now);
+                self.teller.roll_back(now);
+                (self.gesture, self.setup, self.running) = Default::default();
+                self.take(
+                    now,
+                    if is_recovery {
+                        Input::Act(Author::Person, Act::Recover)
+                    } else {
+                        Input::Record(Record::Rollback)
+                    },
+                );
+            }
+        }
+    }
+
+    /// Writes an action, and returns the number that it gives to it. Until [`LiveStory::end_gesture`], acts of one kind join the first.
+    pub fn act(&mut self, now: Instant, mut action: Action) -> ActionId {
+        let at = match self
+            .gesture
+            .as_ref()
+            .filter(|_| self.joins(action.author, &action.acts[0]))
+        {
+            Some((at, first)) => {
+                action.id = first.id;
+                *at
+            }
+            None => {
+                self.last_id.0 += 1;
+                action.id = self.last_id;
+                self.gesture = Some((now, action.clone()));
+                now
+            }
+        };
+        if let Act::Crash(id) | Act::Wipe(id) = action.acts[0]
+            && let Some(heard) = self.forget(id)
+            && !self.has_servers
+            && heard.until < at
+        {
+            self.write(heard.until, Record::Silent(id));
+        }
+        let id = action.id;
+        self.write(at, Record::Action(action));
+        id
+    }
+
+    /// Reports whether an act would join the last action.
+    pub fn joins(&self, author: Author, act: &Act) -> bool {
+        self.gesture
+            .as_ref()
+            .is_some_and(|(_, first)| first.author == author && first.acts[0].goes_with(act))
+    }
+
+    /// Reports whether further acts can join the last action.
+    pub fn has_gesture(&self) -> bool {
+        self.gesture.is_some()
+    }
+
+    /// Notes that all acts of a click are carried out.
+    pub fn end_gesture(&mut self) {
+        self.gesture = None;
+    }
+
+    /// Writes the settings if they have changed.
+    pub fn note_setup(&mut self, now: Instant, setup: Setup) {
+        if self.setup.replace(setup) != Some(setup) {
+            self.write(now, Record::Setup(setup));
+        }
+    }
+
+    fn forget(&mut self, id: NodeId) -> Option<Heard> {
+        let position = self.running.iter().position(|heard| heard.id == id)?;
+        Some(self.running.swap_remove(position))
+    }
+
+    fn write(&mut self, at: Instant, record: Record) {
+        self.journal.add(at, record.clone());
+        self.teller.add(at, record.clone());
+        self.unsent.push((at, record));
+    }
+
+    /// Returns the new entries, for the recorder.
+    pub fn take_unsent(&mut self) -> Vec<Entry> {
+        std::mem::take(&mut self.unsent)
+    }
+
+    /// Tells the instants of which nothing is missing. Reports whether the story has changed.
+    pub fn tell(&mut self, now: Instant) -> bool {
+        self.teller
+            .tell_before(self.complete_before(now).max(Instant(now.0.saturating_sub(LAG_MAX.0))))
+    }
+
+    fn complete_before(&self, now: Instant) -> Instant {
+        let heard = self
+            .running
+            .iter()
+            .filter(|_| !self.has_servers)
+            .map(|heard| heard.until);
+        heard
+            .chain(self.gesture.as_ref().map(|(at, _)| *at))
+            .fold(now, Instant::min)
+    }
+
+    /// Returns the instant that the nodes should confirm by a roll call, if the story waits for them.
+    pub fn roll_call(&self, now: Instant) -> Option<Instant> {
+        let complete = self.complete_before(now);
+        let is_needed = self.teller.awaited().is_some_and(|at| at < now) || now.since(complete) > LAG_ASKED;
+        (is_needed && complete < now).then_some(complete + Duration(1))
+    }
+}

@@ -1,0 +1,200 @@
+//! The instant that a stage shows. Ring, wall, *You*, log table, queue and headline get it as an argument, so the page and both sides of a
+//! what-if are the same views.
+
+use leptos::prelude::*;
+use node::protocol::QueueSummary;
+use page_protocol::LessonView;
+use raft_core::{Instant, NodeId};
+use story::client_talks::Talk;
+use story::cluster::Cluster;
+use story::requests::Still;
+use story::viewpoint::Viewpoint;
+
+use super::widgets::{Flag, Text};
+use crate::control::app::{App, app};
+use crate::control::learn::learning::learning;
+use crate::control::load;
+use crate::state::stage::queue_items::shown_queue;
+
+/// Where a stage gets its instants.
+#[derive(Clone, Copy)]
+pub(crate) enum Source {
+    /// From the page: the present, or what the recorder shows.
+    Page,
+    /// From one side of a what-if. The function has its argument called in each frame.
+    Side(RwSignal<Slide>, OnFrame),
+}
+
+/// Registers a function that measures or paints.
+pub(crate) type OnFrame = fn(Box<dyn Fn()>);
+
+/// One step of a what-if on one side.
+pub(crate) struct Slide {
+    pub(crate) still: Still,
+    /// The cluster of that still.
+    pub(crate) cluster: Cluster,
+    /// The node that the sentence is about.
+    pub(crate) lit: Option<NodeId>,
+    /// Whether it is the end, which has no messages and timers.
+    pub(crate) is_calm: bool,
+}
+
+/// What a stage shows now.
+pub(crate) struct Screen<'a> {
+    pub(crate) cluster: &'a Cluster,
+    origin: Origin<'a>,
+}
+
+#[derive(Clone, Copy)]
+enum Origin<'a> {
+    Page(&'a App),
+    Slide(&'a Slide),
+}
+
+type Look<T> = Box<dyn Fn(&Screen) -> T + Send>;
+
+impl Source {
+    /// Reports whether a person can act on this stage.
+    pub(crate) fn is_page(self) -> bool {
+        matches!(self, Source::Page)
+    }
+
+    /// Calls `look` with what is shown.
+    pub(crate) fn peek<T>(self, look: impl FnOnce(&Screen) -> T) -> T {
+        let (mut look, mut result) = (Some(look), None);
+        self.visit(&mut |screen| result = look.take().map(|look| look(screen)));
+        result.expect("a source always has a screen")
+    }
+
+    /// Not generic, so that the page has this code once.
+    fn visit(self, look: &mut dyn FnMut(&Screen)) {
+        match self {
+            Source::Page => {
+                let app = app();
+                look(&Screen {
+                    cluster: &app.shown(),
+                    origin: Origin::Page(&app),
+                });
+            }
+            Source::Side(slide, _) => slide.with(|slide| {
+                look(&Screen {
+                    cluster: &slide.cluster,
+                    origin: Origin::Slide(slide),
+                })
+            }),
+        }
+    }
+
+    /// Like [`Source::peek`], in a view that is updated when the cluster changes.
+    pub(crate) fn read<T>(self, look: impl FnOnce(&Screen) -> T) -> T {
+        self.track(false);
+        self.peek(look)
+    }
+
+    /// Like [`Source::read`], in a view that is also updated while only time passes.
+    pub(crate) fn watch<T>(self, look: impl FnOnce(&Screen) -> T) -> T {
+        self.track(true);
+        self.peek(look)
+    }
+
+    fn track(self, with_time: bool) {
+        if self.is_page() {
+            let signals = app().signals;
+            if with_time { signals.version } else { signals.changes }.track();
+        }
+    }
+
+    /// Returns a text that depends on what is shown.
+    pub(crate) fn text(self, look: impl Fn(&Screen) -> String + Send + 'static) -> Text {
+        self.follow(Box::new(look))
+    }
+
+    /// Returns a condition that depends on what is shown.
+    pub(crate) fn flag(self, look: impl Fn(&Screen) -> bool + Send + 'static) -> Flag {
+        self.follow(Box::new(look))
+    }
+
+    fn follow<T: 'static>(self, look: Look<T>) -> Box<dyn FnMut() -> T + Send> {
+        Box::new(move || self.watch(&*look))
+    }
+
+    /// Calls `measure` in each frame, as long as the stage exists.
+    pub(crate) fn on_frame(self, measure: Box<dyn Fn()>) {
+        match self {
+            Source::Page => app().on_frame(measure),
+            Source::Side(_, on_frame) => on_frame(measure),
+        }
+    }
+}
+
+impl Screen<'_> {
+    /// Returns the page, unless this is the side of a what-if.
+    pub(crate) fn page(&self) -> Option<&App> {
+        match self.origin {
+            Origin::Page(app) => Some(app),
+            Origin::Slide(_) => None,
+        }
+    }
+
+    /// Returns the instant.
+    pub(crate) fn at(&self) -> Instant {
+        match self.origin {
+            Origin::Page(app) => app.shown_at(),
+            Origin::Slide(slide) => slide.still.shown.at,
+        }
+    }
+
+    /// Reports whether it has the look of the simple layout.
+    pub(crate) fn is_simple(&self) -> bool {
+        self.page().is_none_or(App::is_simple)
+    }
+
+    /// Reports whether it has *You*.
+    pub(crate) fn shows_you(&self) -> bool {
+        self.page().is_none_or(App::shows_you)
+    }
+
+    /// Reports whether it leaves out messages and timers.
+    pub(crate) fn is_calm(&self) -> bool {
+        match self.origin {
+            Origin::Page(app) => app.is_calm(),
+            Origin::Slide(slide) => slide.is_calm,
+        }
+    }
+
+    /// Returns the node that the sentence is about.
+    pub(crate) fn lit_node(&self) -> Option<NodeId> {
+        match self.origin {
+            Origin::Page(app) => app.lit_node(),
+            Origin::Slide(slide) => slide.lit,
+        }
+    }
+
+    /// Returns where the person stands, and what they wait for.
+    pub(crate) fn viewpoint(&self) -> Viewpoint {
+        match self.origin {
+            Origin::Page(app) => app.viewpoint(),
+            Origin::Slide(slide) => slide.still.viewpoint.clone(),
+        }
+    }
+
+    /// Returns the message between *You* and a node.
+    pub(crate) fn talk(&self) -> Talk {
+        self.page().map(App::your_talk).unwrap_or_default()
+    }
+
+    /// Returns the queue that the person looks at.
+    pub(crate) fn queue(&self) -> Option<&QueueSummary> {
+        let wanted = match self.origin {
+            Origin::Page(app) => app.your_queue(),
+            Origin::Slide(slide) => slide.still.viewpoint.queue,
+        };
+        shown_queue(self.cluster, wanted, load::LABEL)
+    }
+
+    /// Calls `look` with the lesson on this stage, if there is one.
+    pub(crate) fn lesson<T>(&self, look: impl FnOnce(&LessonView) -> T) -> Option<T> {
+        self.page()?;
+        learning().lesson.with(|view| view.as_ref().map(look))
+    }
+}

@@ -1,0 +1,61 @@
+//! Everything that the canvas of a ring shows in one frame.
+
+use std::cell::Cell;
+
+use leptos::prelude::*;
+use raft_core::{Duration, Instant};
+use story::cluster::Cluster;
+use story::flights::Flight;
+
+use crate::control::app::App;
+
+/// A frame also shows the messages that flew since the last frame, but at most this much earlier.
+const GAP_MAX: Duration = Duration::from_millis(60);
+/// Messages are drawn this much later than they fly, in wall milliseconds, because the reports of their senders need
+/// time to arrive.
+const LAG_MS: f64 = 40.0;
+
+thread_local! {
+    /// The instant whose messages the page has drawn last.
+    pub(super) static DRAWN: Cell<Instant> = const { Cell::new(Instant(0)) };
+}
+
+/// An instant, and how to draw it.
+pub(crate) struct Picture<'a> {
+    pub(crate) cluster: &'a Cluster,
+    /// The instant of the timers.
+    pub(crate) now: Instant,
+    /// It has the messages that fly between these instants, at their places of the second.
+    pub(crate) flying: (Instant, Instant),
+    pub(crate) is_simple: bool,
+    /// Whether it leaves out messages and timers.
+    pub(crate) is_calm: bool,
+    /// The longest election timeout.
+    pub(crate) timeout_max: Duration,
+    /// When a read began, if one waits.
+    pub(crate) read_since: Option<Instant>,
+    /// The message of the cause that a person visits, with its words.
+    pub(crate) lit: Option<&'a (Flight, String)>,
+}
+
+/// Calls `paint` with the picture of the page's next frame.
+pub(super) fn of_page(app: &App, paint: impl FnOnce(&Picture)) {
+    // In slow motion, the reports come early enough.
+    let is_late = !(app.is_time_stopped() || app.shows_past() || app.slowed().is_some());
+    let (now, lag_us) = (app.shown_at(), if is_late { LAG_MS * app.rate() * 1000.0 } else { 0.0 });
+    let drawn = Instant(now.0.saturating_sub(lag_us as u64));
+    // A message that flew between two frames appears in one of them.
+    let before = DRAWN
+        .replace(drawn)
+        .clamp(Instant(drawn.0.saturating_sub(GAP_MAX.0)), drawn);
+    paint(&Picture {
+        cluster: &app.shown(),
+        now,
+        flying: (if app.is_simple() { drawn } else { before }, drawn),
+        is_simple: app.is_simple(),
+        is_calm: app.is_calm(),
+        timeout_max: Duration::from_millis(app.signals.settings.with_untracked(|settings| settings.election_ms.1)),
+        read_since: app.read_since(),
+        lit: app.lit_message.borrow().as_ref(),
+    });
+}

@@ -1,0 +1,224 @@
+//! One run has one story: at each sentence, the live run, its file and a link show the same screen.
+//! `VISIT_SEEDS=200..1000` tries other seeds.
+
+use ftqueue::{Label, Operation, QueueId, Write};
+use node::codec::decode;
+use page::state::settings::Settings;
+use page::state::stage::live_story::Input;
+use page::state::stage::queue_items::shown_queue;
+use page_protocol::{LIVE, RunId, ToRecorder};
+use raft_core::{Duration, Feature, Features, Instant};
+use rand::SeedableRng;
+use rand::rngs::ChaCha8Rng;
+use story::journal::{Author, QueueName, Record};
+use story::requests::{EpisodeRequest, Passage, Still};
+use story::{Act, Episode, Setting, headline};
+use trace::UserAction;
+
+use super::golden::calm;
+use super::slow_motion::REST;
+use super::stage::{Sight, Stage, split};
+use super::{Dice, await_ending, check_texts};
+use crate::sharing::{link, reader, story};
+use crate::tab::Tab;
+use crate::told_runs::agrees;
+
+const CLICKS: usize = 10;
+
+/// Lets the nodes delay their messages themselves, as Workers do.
+fn set_network(stage: &mut Stage, settings: &Settings) {
+    stage.link = settings.link();
+    for from in stage.cluster.members() {
+        for to in stage.cluster.members().into_iter().filter(|to| *to != from) {
+            let settings = netem::LinkSettings {
+                cut: stage.cluster.is_cut(from, to),
+                ..stage.link
+            };
+            stage.world.act(&UserAction::SetLink { from, to, settings }).unwrap();
+        }
+    }
+    stage.set_timing(settings.timing());
+}
+
+fn click(stage: &mut Stage, dice: &mut Dice) {
+    let (qid, item) = (QueueId(1 + dice.below(2)), dice.pick(&[42, 42, 7]).unwrap());
+    stage.beside = dice.node(&stage.cluster, |_| true);
+    let acts = match dice.below(16) {
+        0..=3 => vec![Act::Call(Operation::Write(Write::Push { qid, item }))],
+        4 => split(
+            &stage.cluster,
+            &Vec::from_iter(stage.cluster.members().into_iter().filter(|_| dice.below(2) == 0)),
+        ),
+        5 => {
+            let settings = Settings {
+                delay_ms: dice.pick(&[8.0, 60.0]).unwrap(),
+                ..Settings::default()
+            };
+            set_network(stage, &settings);
+            vec![Act::Set(settings.as_told()[0])]
+        }
+        6 => {
+            stage.set_features(Features::default().with(Feature::PreVote, dice.below(2) == 0));
+            stage
+                .live
+                .take(stage.page_now(), Input::Record(Record::Queue(QueueName::Id(qid))));
+            vec![Act::Set(Setting::Extensions)]
+        }
+        _ => dice.gesture(&stage.cluster).unwrap_or_default(),
+    };
+    stage.act(acts);
+}
+
+/// Returns what a person sees at each sentence of these episodes.
+fn screens(tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Vec<String> {
+    let sentences = || {
+        episodes
+            .iter()
+            .flat_map(|it| it.sentences.iter().map(move |told| (it, told)))
+    };
+    let stills: Vec<Still> = decode(&tab.ask(&EpisodeRequest::Stills(
+        run,
+        sentences().map(|(_, told)| told.at).collect(),
+    )))
+    .unwrap();
+    let screen = |((episode, told), still): ((&Episode, &story::Sentence), Still)| {
+        let cluster = still.cluster();
+        let nodes = cluster.members_only().map(|node| {
+            (
+                node.role(),
+                node.term().0,
+                node.paused,
+                &node.cut,
+                Vec::from_iter(node.log.iter().map(|entry| entry.term.0)),
+            )
+        });
+        let queue = shown_queue(&cluster, still.viewpoint.queue, Label(-1));
+        // A node runs only some time after the click that starts it.
+        assert!(
+            matches!(told.claim, story::Claim::Start { .. }) || agrees(&told.claim, &cluster),
+            "{told:?}"
+        );
+        format!(
+            "{} {}: {} | {} | {:?} | {queue:?} | {:?}",
+            told.at.0,
+            episode.heading,
+            told.claim,
+            headline(&cluster),
+            Vec::from_iter(nodes),
+            still.viewpoint
+        )
+    };
+    sentences().zip(stills).map(screen).collect()
+}
+
+#[track_caller]
+fn assert_same(live: &[String], other: &[String], what: &str) {
+    for position in 0..live.len().max(other.len()) {
+        assert_eq!(live.get(position), other.get(position), "{what}, sentence {position}");
+    }
+}
+
+/// Checks the visit of a seed, and returns the lengths of its links.
+fn visit(seed: u64) -> Vec<usize> {
+    let (mut dice, mut scenario) = (Dice(ChaCha8Rng::seed_from_u64(seed)), calm(5, Features::default()));
+    (
+        scenario.settings.seed,
+        scenario.settings.delay_us,
+        scenario.settings.jitter_us,
+    ) = (seed, 0, 0);
+    let mut stage = Stage::new(
+        &scenario,
+        Sight {
+            late: Duration::from_millis([3, 40, 0][seed as usize % 3]),
+            ..Sight::default()
+        },
+    );
+    stage.skew = Duration::from_millis(seed % 2 * 5);
+    let founding = stage.world.take_segments();
+    set_network(&mut stage, &Settings::default());
+    for label in [7, 8].map(Label) {
+        stage.run(REST);
+        stage.act([Act::Call(Operation::Write(Write::CreateQueue { label }))]);
+    }
+    for _ in 0..CLICKS {
+        let longest_us = dice.pick(&[30_000, 200_000, 1_000_000]).unwrap();
+        stage.run(Duration(stage.skew.0 + 2 + dice.below(longest_us)));
+        click(&mut stage, &mut dice);
+    }
+    await_ending(&mut stage, scenario.settings.timing.election_max);
+    let count = stage.story().episodes().len();
+    stage.run(REST);
+    // The oracle dates each act by the clocks of the nodes.
+    assert!(
+        stage.skew > Duration(0) || stage.errors.is_empty(),
+        "seed {seed}: {:?}",
+        stage.errors
+    );
+    check_texts(&stage.texts);
+
+    let mut tab = Tab::watching(&[founding, stage.world.take_segments()], 0);
+    stage
+        .live
+        .take_unsent()
+        .into_iter()
+        .for_each(|(at, record)| tab.write(at, record));
+    tab.send(ToRecorder::ClientEvents(std::mem::take(&mut stage.client_events)));
+    let (all, mut opened) = (stage.story().episodes(), tab.reopened());
+    for (at, _) in stage
+        .live
+        .journal
+        .actions(Instant::NEVER)
+        .filter(|(_, action)| action.author == Author::Person && !matches!(action.acts[0], Act::Start(_)))
+    {
+        assert!(
+            all.iter().any(|it| it.began == at && !it.sentences.is_empty()),
+            "seed {seed}: the click at {at} has no sentence"
+        );
+    }
+    let saved = story(&mut opened);
+    assert_same(
+        &screens(&mut tab, LIVE, &all[..count]),
+        &screens(
+            &mut opened,
+            saved.run,
+            &saved.episodes[..count.min(saved.episodes.len())],
+        ),
+        &format!("seed {seed}, file"),
+    );
+    let check_link = |position| {
+        let passage = Passage::of(LIVE, all, (position, position), stage.page_now()).unwrap();
+        let link = link(&mut tab, &passage, None);
+        let mut reader = reader(&link);
+        let linked = story(&mut reader);
+        let covered = Vec::from_iter(
+            all.iter()
+                .filter(|it| (passage.from..=passage.until).contains(&it.began))
+                .cloned(),
+        );
+        assert_same(
+            &screens(&mut tab, LIVE, &covered),
+            &screens(&mut reader, linked.run, &linked.episodes),
+            &format!("seed {seed}, link {position}"),
+        );
+        link.fragment.len()
+    };
+    (0..count).map(check_link).collect()
+}
+
+#[test]
+fn the_live_run_its_file_and_its_links_show_the_same_screens() {
+    let seeds = std::env::var("VISIT_SEEDS").unwrap_or(sweep::size("0..3", "0..200").to_owned());
+    let (first, end) = seeds.split_once("..").unwrap();
+    let (mut lengths, mut failed) = (Vec::new(), Vec::new());
+    for seed in first.parse().unwrap()..end.parse().unwrap() {
+        match std::panic::catch_unwind(|| visit(seed)) {
+            Ok(own) => lengths.extend(own),
+            Err(_) => failed.push(seed),
+        }
+    }
+    assert_eq!(failed, [0; 0], "these seeds fail");
+    lengths.sort_unstable();
+    let median = lengths[lengths.len() / 2];
+    println!("{} links, with {median} characters in the median", lengths.len());
+    assert!(median < 2_000);
+}

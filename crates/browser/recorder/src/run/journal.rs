@@ -1,0 +1,258 @@
+//! Gives each kind of run its entries of the journal: those that a page has written, those that follow from the acts of a branch, or a guess.
+
+mod calls;
+mod guess;
+
+use raft_core::{Duration, Instant};
+use serde::{Deserialize, Serialize};
+use story::journal::{Act, Action, ActionId, Author, Entry, Journal, Record, Setup};
+use trace::{Alteration, SimulatedFault, UserAction};
+
+use self::calls::{Caller, Calls};
+use super::{Branch, CHECKED_ON_TAPE, Run};
+
+/// Real nodes have carried out an action after this time, even on a busy machine.
+const UNDER_WAY_MAX: Duration = Duration::from_millis(1_000);
+
+/// To which action an act of a branch belongs. Files and links store it.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Mark {
+    pub(crate) id: ActionId,
+    pub(crate) author: Author,
+    /// Whether the act only continues what the earlier run had begun.
+    pub(crate) is_inherited: bool,
+    /// Whether it has changed nothing that a story tells, like the start of a running node.
+    #[serde(skip)]
+    is_idle: bool,
+}
+
+impl Mark {
+    /// Returns the mark of an act that belongs to this action.
+    pub(crate) fn new(id: ActionId, author: Author) -> Mark {
+        Mark {
+            id,
+            author,
+            is_inherited: false,
+            is_idle: false,
+        }
+    }
+
+    /// Returns the mark of an act that continues this action of an earlier run.
+    pub(crate) fn inherited(id: ActionId) -> Mark {
+        Mark {
+            is_inherited: true,
+            ..Mark::new(id, Author::Page)
+        }
+    }
+}
+
+impl Run {
+    /// Carries out the act of a script at the end of a branch. Files of earlier releases name no authors, but only a person calls at a cut.
+    pub(crate) fn act(&mut self, act: &UserAction) {
+        let is_at_cut = matches!(
+            act,
+            UserAction::Simulate(SimulatedFault::SubmitBeside(..) | SimulatedFault::Call(..))
+        );
+        self.act_as(if is_at_cut { Author::Person } else { Author::Script }, act);
+    }
+
+    /// Carries out an act at the end of a branch. Acts of one kind at one instant are one action.
+    pub(crate) fn act_as(&mut self, author: Author, act: &UserAction) {
+        let Some(branch) = &self.branch else { return };
+        let of_instant = branch
+            .acts
+            .iter()
+            .zip(&branch.marks)
+            .rev()
+            .take_while(|((at, _), _)| *at == branch.world.now());
+        let last = of_instant
+            .filter_map(|((_, act), mark)| Some((told(act, *mark)?, mark)))
+            .next();
+        let joined =
+            last.filter(|(last, mark)| mark.author == author && Act::of(act).is_some_and(|next| last.goes_with(&next)));
+        self.act_with(
+            Mark::new(joined.map_or(branch.next_action, |(_, mark)| mark.id), author),
+            act,
+        );
+    }
+
+    /// Carries out an act that has its mark already.
+    pub(crate) fn act_with(&mut self, mut mark: Mark, act: &UserAction) {
+        let Some(branch) = &mut self.branch else { return };
+        let running = |id| branch.world.nodes().find(|node| node.view().id == id);
+        mark.is_idle = match *act {
+            UserAction::Start(id) => running(id).is_some(),
+            UserAction::Crash(id)
+            | UserAction::FireTimer(id)
+            | UserAction::Simulate(SimulatedFault::Alter(Alteration::CutLog(id, _))) => running(id).is_none(),
+            UserAction::SetPaused(id, paused) => running(id).is_none_or(|node| node.is_paused() == paused),
+            _ => false,
+        };
+        let done = branch.world.act_with_ticket(act, Some(branch.acts.len()));
+        debug_assert!(done.is_ok(), "{CHECKED_ON_TAPE}");
+        let now = branch.world.now();
+        branch.acts.push((now, act.clone()));
+        branch.marks.push(mark);
+        branch.next_action = branch.next_action.max(after(mark.id));
+        if let UserAction::Simulate(SimulatedFault::Alter(alteration)) = act {
+            self.checked_run.tape.ablations.alterations.push((now, *alteration));
+        }
+    }
+
+    /// Returns a number that none of its actions has.
+    pub(super) fn next_action(&self) -> ActionId {
+        let written = self
+            .journal
+            .iter()
+            .flat_map(|journal| journal.actions(Instant::NEVER))
+            .map(|(_, action)| after(action.id));
+        written
+            .chain(self.branch.as_ref().map(|branch| branch.next_action))
+            .fold(ActionId(1), ActionId::max)
+    }
+
+    /// Adds an entry that the page has written.
+    pub(crate) fn add_entry(&mut self, (at, record): Entry) {
+        let journal = self.journal.get_or_insert_default();
+        if record == Record::Rollback {
+            journal.roll_back(at);
+        }
+        journal.add(at, record);
+    }
+
+    /// Returns the acts that real nodes may not have carried out yet at an instant. Their clocks differ, and messages take time.
+    pub(crate) fn acts_under_way(&self, at: Instant) -> Vec<&Act> {
+        let lasting = self.journal.iter().flat_map(|journal| journal.lasting_acts(at));
+        lasting
+            .filter(|(then, _)| at.since(*then) < UNDER_WAY_MAX)
+            .map(|(_, act)| act)
+            .collect()
+    }
+
+    /// Adds its entries up to an instant to the journal of the runs before it. If it has none, it guesses those after `guessed_from`.
+    pub(crate) fn continue_journal(&self, journal: &mut Journal, guessed_from: Option<Instant>, until: Instant) {
+        let entries = match (&self.journal, &self.branch, guessed_from) {
+            (Some(own), ..) if journal.entries().is_empty() => own.until(until).to_vec(),
+            (Some(own), ..) => own
+                .until(until)
+                .iter()
+                .filter(|(at, _)| *at >= self.left())
+                .cloned()
+                .collect(),
+            (None, Some(branch), _) => self.derive_entries(branch, journal),
+            (None, None, Some(from)) => self.guess_entries(&Journal::default(), from, until),
+            (None, None, None) => Vec::new(),
+        };
+        entries
+            .into_iter()
+            .take_while(|(at, _)| *at <= until)
+            .for_each(|(at, record)| journal.add(at, record));
+    }
+
+    fn derive_entries(&self, branch: &Branch, earlier: &Journal) -> Vec<Entry> {
+        let mut calls = Calls::after(earlier, self.left());
+        let mut setup = earlier.setup_at(self.left()).map(|setup| Setup {
+            has_disks: true,
+            node_count: None,
+            ..setup
+        });
+        let mut entries = Vec::from_iter(setup.map(|setup| (self.left(), Record::Setup(setup))));
+        let mut callers = Vec::new();
+        for (&(at, ref act), &mark) in branch.acts.iter().zip(&branch.marks) {
+            let mut caller = Caller::Told(mark.id);
+            let told = match act {
+                UserAction::Recover => self.recoveries().any(|then| then == at).then_some(Act::Recover),
+                // Earlier releases have continued a call in line without its number.
+                UserAction::Simulate(SimulatedFault::SubmitBeside(_, operation)) if at == self.left() => {
+                    match calls.take_from_line(at, operation) {
+                        Some(id) => {
+                            caller = Caller::Told(id);
+                            None
+                        }
+                        None => told(act, mark),
+                    }
+                }
+                _ => told(act, mark),
+            };
+            match told {
+                Some(Act::Call(_)) if mark.author == Author::Page => caller = Caller::Untold,
+                Some(Act::Call(_)) if calls.is_crowd(at, mark.author) => caller = Caller::Load,
+                Some(told) => entries.push((at, Record::Action(action_of(act, told, mark)))),
+                None => {}
+            }
+            callers.push(caller);
+            entries.extend(
+                setup
+                    .as_mut()
+                    .and_then(|setup| change(setup, act))
+                    .map(|setup| (at, Record::Setup(setup))),
+            );
+        }
+        drop_stops_of_restarts(&mut entries);
+        let caller_of = |calls: &mut Calls, at, client, operation: &_| match branch.world.ticket_of(client, at) {
+            Some(position) => callers[position],
+            None => calls.take_from_line(at, operation).map_or(Caller::Untold, Caller::Told),
+        };
+        entries.extend(calls.follow(self.client_events(), caller_of));
+        entries.sort_by_key(|(at, _)| *at);
+        entries
+    }
+}
+
+/// Returns the number after this one, unless this one is guessed.
+fn after(id: ActionId) -> ActionId {
+    ActionId(if id.0 < guess::FIRST_ID { id.0 + 1 } else { 0 })
+}
+
+/// Returns how the journal has an act of a branch.
+fn told(act: &UserAction, mark: Mark) -> Option<Act> {
+    match *act {
+        _ if mark.is_inherited || mark.is_idle => None,
+        // A lesson steers many messages, to get the order that it wants to show.
+        UserAction::AlterMessage { .. } if mark.author == Author::Lesson => None,
+        UserAction::Simulate(SimulatedFault::Alter(Alteration::CutLog(id, _))) => Some(Act::Start(id)),
+        _ => Act::of(act),
+    }
+}
+
+fn action_of(act: &UserAction, told: Act, mark: Mark) -> Action {
+    let (beside, label) = match *act {
+        UserAction::Simulate(SimulatedFault::SubmitBeside(id, _)) => (Some(id), None),
+        UserAction::Simulate(SimulatedFault::Call(id, label, _)) => (Some(id), label),
+        _ => (None, None),
+    };
+    Action {
+        beside,
+        label,
+        ..Action::new(mark.id, mark.author, told)
+    }
+}
+
+/// Applies an act to the settings, and returns them if it is about them.
+fn change(setup: &mut Setup, act: &UserAction) -> Option<Setup> {
+    match *act {
+        UserAction::SetTiming(timing) => setup.timing = timing,
+        UserAction::SetRules(rules) => setup.rules = rules,
+        UserAction::SetFeatures(features) => setup.features = features,
+        _ => return None,
+    }
+    Some(*setup)
+}
+
+/// Drops the crash of a node that starts or is wiped at the same instant, because no picture shows it. Each entry has at most one act.
+fn drop_stops_of_restarts(entries: &mut Vec<Entry>) {
+    let mut later = std::collections::BTreeSet::new();
+    entries.reverse();
+    entries.retain(|(at, record)| match record {
+        Record::Action(action) => match action.acts[0] {
+            Act::Crash(id) | Act::Wipe(id) if later.contains(&(*at, id)) => false,
+            Act::Start(id) | Act::Wipe(id) => {
+                later.insert((*at, id));
+                true
+            }
+            _ => true,
+        },
+        _ => true,
+    });
+    entries.reverse();
+}

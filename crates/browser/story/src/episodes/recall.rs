@@ -1,0 +1,82 @@
+//! What an episode needs to know of earlier ones, beyond the journal and the states of the nodes.
+
+use raft_core::{Instant, LogIndex, NodeId, Term};
+use serde::{Deserialize, Serialize};
+
+use super::Story;
+use super::ledger::WriteId;
+use super::scene::Request;
+use crate::cluster::Cluster;
+use crate::journal::ActionId;
+
+/// The memory of a story at the beginning of an episode. A link stores it, so its reader gets the sender's sentences.
+///
+/// For example, "The new leader lacked 7" needs the first entry of 7, which may have been overwritten before the link begins.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Recall {
+    calls: Vec<RecalledCall>,
+    request: Option<Request>,
+    hidden_writes: Vec<(LogIndex, WriteId)>,
+    may_have_lost: bool,
+    has_lost_majority: bool,
+    said: Said,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct RecalledCall {
+    id: ActionId,
+    beside: Option<NodeId>,
+    entry: Option<(Term, LogIndex)>,
+}
+
+/// What the last episode has said that a later one refers to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Said {
+    /// Whether there was an episode.
+    pub(super) anything: bool,
+    /// The node that still believes that it leads.
+    pub(super) believer: Option<NodeId>,
+    /// Whether the cluster waits for a recovery.
+    pub(super) lacks_data: bool,
+    /// The entry that a node has dropped.
+    pub(super) dropped: Option<LogIndex>,
+}
+
+impl Story {
+    pub(super) fn recall(&self, cluster: &Cluster) -> Recall {
+        let (hidden_writes, may_have_lost) = self.ledger.recall(cluster);
+        Recall {
+            calls: self
+                .calls
+                .open
+                .iter()
+                .map(|call| RecalledCall {
+                    id: call.id,
+                    beside: call.beside,
+                    entry: call.entry,
+                })
+                .collect(),
+            request: self.request.clone(),
+            hidden_writes,
+            may_have_lost,
+            has_lost_majority: self.tried.has_lost_majority(),
+            said: self.said,
+        }
+    }
+
+    /// Takes over the memory of another story. This one must have the open calls already.
+    pub(crate) fn remember(&mut self, recall: &Recall, now: Instant, cluster: &Cluster) {
+        for recalled in &recall.calls {
+            if let Some(call) = self.calls.of(recalled.id) {
+                (call.beside, call.entry) = (recalled.beside, recalled.entry);
+            }
+        }
+        (self.request, self.said) = (recall.request.clone(), recall.said);
+        self.ledger.remember(&recall.hidden_writes, recall.may_have_lost, now);
+        if recall.has_lost_majority {
+            self.tried.note_lost_majority();
+        }
+        self.ledger.note(now, cluster);
+        self.calls.find_entries(cluster);
+    }
+}

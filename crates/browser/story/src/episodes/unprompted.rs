@@ -1,0 +1,128 @@
+//! Tells what happens while no episode is open: elections, dropped entries, late answers, and the need for a recovery.
+
+use node::client::Failure;
+use raft_core::{Duration, Event, Instant, Term};
+
+use super::claim::Claim;
+use super::events::losers;
+use super::news::Election;
+use super::{Recall, Sentence, Story, ending};
+use crate::cluster::Cluster;
+
+impl Story {
+    /// Adds an episode for each such thing. With `is_cut_short`, an action follows, so nothing can wait.
+    pub(super) fn tell_unprompted(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
+        let wait = if is_cut_short {
+            Duration(0)
+        } else {
+            self.timing.election_min
+        };
+        while let Some(won) = self.news.take_election(now, wait, &self.timing) {
+            self.tell_election(&won, now, cluster);
+        }
+        // An election is told when its winner has committed. Whatever has happened since must follow it.
+        if self.news.has_winner {
+            return;
+        }
+        self.tell_losses(cluster);
+        self.request.take_if(|open| open.is_fulfilled(cluster));
+        while self.calls.open.iter().any(|call| call.result.is_some())
+            && let recall = self.recall(cluster)
+            && let Some(claim) = self.calls.take_answer(None, true, cluster)
+        {
+            let is_given_up = matches!(
+                claim,
+                Claim::Answered {
+                    result: Err(Failure::OutcomeUnknown | Failure::Cancelled),
+                    ..
+                }
+            );
+            self.add_closed(
+                now,
+                if is_given_up { "request given up" } else { "late answer" },
+                "",
+                recall,
+            );
+            self.add_sentence(now, cluster.term(), claim);
+        }
+        if let (count @ 2.., failed) = self.load {
+            self.load = (0, 0);
+            self.add_closed(now, "many requests", "Clients send many requests", self.recall(cluster));
+            self.add_sentence(now, cluster.term(), Claim::AnsweredMany { count, failed });
+        }
+        // After a reload, no action has led to this.
+        if !self.said.lacks_data
+            && let Some(claim) = ending::awaited_recovery(cluster)
+        {
+            self.add_closed(now, "data is lost", "", self.recall(cluster));
+            self.add_sentence(now, cluster.term(), claim);
+        }
+    }
+
+    fn tell_election(&mut self, won: &Election, now: Instant, cluster: &Cluster) {
+        let Election {
+            leader, term, is_alone, ..
+        } = *won;
+        // The first screen has room for one sentence.
+        let nodes = if self.said.anything {
+            losers(cluster, &won.rivals, leader, term)
+        } else {
+            Vec::new()
+        };
+        self.add_closed(won.began, &format!("{leader} is elected"), "", self.recall(cluster));
+        self.add_sentence(won.at, term, Claim::Elected { leader, term, is_alone });
+        if !nodes.is_empty() {
+            self.add_sentence(won.at, term, Claim::Loses { nodes });
+        }
+        let round_trip_ms = cluster.flights.round_trip_ms(won.at, now);
+        if let Some(node) = cluster.leader().filter(|node| (node.id, node.term()) == (leader, term))
+            && !self.news.has_more()
+            && let Some(claim) = ending::stretched(node, round_trip_ms, &self.timing)
+        {
+            self.add_sentence(now, term, claim);
+        }
+        if let Some(last) = self.episodes.last_mut() {
+            last.ended = last.ended.max(Some(won.ended));
+        }
+    }
+
+    /// Tells that a node drops entries, and that an old leader has stopped leading if the last episode has said that it still leads.
+    fn tell_losses(&mut self, cluster: &Cluster) {
+        for (at, node, event) in self.news.take_losses() {
+            match event {
+                Event::BecameFollower { term, .. } if self.said.believer == Some(node) => {
+                    self.add_closed(at, &format!("{node} stops leading"), "", self.recall(cluster));
+                    self.add_sentence(at, term, Claim::StepsDown { node, newer: None });
+                }
+                Event::Truncated {
+                    from,
+                    last,
+                    our_term,
+                    leader_term,
+                } if our_term != leader_term
+                    && !self.said.dropped.is_some_and(|told| (from..=last).contains(&told)) =>
+                {
+                    self.add_closed(at, "entries replaced", "", self.recall(cluster));
+                    for claim in self.calls.overwritten(node, our_term, from, last) {
+                        self.add_sentence(at, cluster.term(), claim);
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Adds an episode that ends with its last sentence.
+    pub(super) fn add_closed(&mut self, at: Instant, title: &str, heading: &str, recall: Recall) {
+        let episode = self.add_episode(at, (title.to_owned(), heading.to_owned()), recall);
+        episode.ended = Some(episode.began);
+    }
+
+    pub(super) fn add_sentence(&mut self, at: Instant, term: Term, claim: Claim) {
+        if let Some(episode) = self.episodes.last_mut() {
+            episode.ended = episode.ended.max(Some(at));
+            episode.sentences.push(Sentence { at, term, claim });
+        }
+        self.note_said();
+    }
+}

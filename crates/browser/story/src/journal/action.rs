@@ -1,0 +1,188 @@
+//! One action on a run: who did it, and what it consists of.
+
+use ftqueue::{Label, Operation, QueueId, Write};
+use node::protocol::{AdminRequest, MessageAction, MessageId};
+use raft_core::NodeId;
+use serde::{Deserialize, Serialize};
+use trace::{SimulatedFault, UserAction};
+
+/// The number of an action. A call keeps it until its answer, also in a branch.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ActionId(pub u32);
+
+/// Who has acted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Author {
+    /// The person at the page.
+    Person,
+    /// A script, a scenario or a search. Also the author of an action that a run did not record.
+    Script,
+    /// The script of a lesson.
+    Lesson,
+    /// Clients that send many calls. The story sums these up.
+    Load,
+    /// The page itself, as when it starts the nodes. The story does not tell that.
+    Page,
+}
+
+/// One click, or one command of a script.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Action {
+    /// Its number.
+    pub id: ActionId,
+    /// Its author.
+    pub author: Author,
+    /// The node on whose side of a cut the author stood. Without one, a call reaches all nodes.
+    pub beside: Option<NodeId>,
+    /// For a call: the label of its queue, if that did not exist yet. The id in its operation then means nothing.
+    pub label: Option<Label>,
+    /// Its parts, such as the links of one cut. There is at least one.
+    pub acts: Vec<Act>,
+}
+
+/// How a person has named a queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum QueueName {
+    /// By its id.
+    Id(QueueId),
+    /// By its label. The queue may not exist yet.
+    Label(Label),
+}
+
+/// One part of an action.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Act {
+    /// Crashes a node.
+    Crash(NodeId),
+    /// Starts a node. One that runs crashes first.
+    Start(NodeId),
+    /// Crashes a node, if it runs, and wipes its disk.
+    Wipe(NodeId),
+    /// Pauses a node, or resumes it.
+    SetPaused(NodeId, bool),
+    /// Cuts or repairs one direction of a link.
+    Link {
+        /// The sender's end.
+        from: NodeId,
+        /// The receiver's end.
+        to: NodeId,
+        /// Whether it is cut afterwards.
+        cut: bool,
+    },
+    /// Submits an operation.
+    Call(Operation),
+    /// Changes the members or the leader.
+    Admin(AdminRequest),
+    /// Makes the timer of a node run out.
+    FireTimer(NodeId),
+    /// Changes a setting.
+    Set(Setting),
+    /// Starts all members with the best log. All calls end.
+    Recover,
+    /// Changes the fate of a message to a node.
+    Message(MessageId, NodeId, MessageAction),
+    /// Gives up all calls. Those that have not begun end at once.
+    GiveUp,
+}
+
+/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
+pub enum Setting {
+    /// How long a message takes, and how many get lost.
+    Network { delay_ms: (u64, u64), loss_percent: u64 },
+    /// The election timeout, and the time between heartbeats.
+    Timers { timeout_ms: (u64, u64), heartbeat_ms: u64 },
+    /// So many rules of Raft are off.
+    Rules { off: u8 },
+    /// The extensions or the priorities are others.
+    Extensions,
+}
+
+impl Action {
+    /// Returns an action of one act, on no particular side.
+    pub fn new(id: ActionId, author: Author, act: Act) -> Action {
+        Action {
+            id,
+            author,
+            beside: None,
+            label: None,
+            acts: vec![act],
+        }
+    }
+
+    /// Returns its operation, if it is a call.
+    pub fn call(&self) -> Option<&Operation> {
+        match self.acts.first()? {
+            Act::Call(operation) => Some(operation),
+            _ => None,
+        }
+    }
+
+    /// Returns the queue that the stage shows from this action on.
+    pub fn queue(&self) -> Option<QueueName> {
+        match (self.label, self.call()?) {
+            _ if self.author != Author::Person => None,
+            (Some(label), _) | (_, &Operation::Write(Write::CreateQueue { label })) => Some(QueueName::Label(label)),
+            (None, operation) => operation.qid().map(QueueName::Id),
+        }
+    }
+}
+
+impl QueueName {
+    /// Reports whether it names this queue.
+    pub fn names(self, queue: &node::protocol::QueueSummary) -> bool {
+        self == QueueName::Id(queue.qid) || self == QueueName::Label(queue.label)
+    }
+}
+
+impl Act {
+    /// Returns how a journal has what the page or the simulator carries out, if a story tells such things.
+    pub fn of(action: &UserAction) -> Option<Act> {
+        Some(match *action {
+            UserAction::Crash(id) | UserAction::Simulate(SimulatedFault::TornWrite(id)) => Act::Crash(id),
+            UserAction::Start(id) => Act::Start(id),
+            UserAction::Wipe(id) => Act::Wipe(id),
+            UserAction::SetPaused(id, paused) => Act::SetPaused(id, paused),
+            UserAction::SetLink { from, to, settings } => Act::Link {
+                from,
+                to,
+                cut: settings.cut,
+            },
+            UserAction::FireTimer(id) => Act::FireTimer(id),
+            UserAction::Admin(ref request) => Act::Admin(request.clone()),
+            UserAction::AlterMessage { to, message, action } => Act::Message(message, to, action),
+            UserAction::SetRules(rules) => Act::Set(Setting::Rules {
+                off: rules.ablated().len() as u8,
+            }),
+            UserAction::SetFeatures(_) | UserAction::SetPriority(..) => Act::Set(Setting::Extensions),
+            UserAction::Simulate(SimulatedFault::GiveUp) => Act::GiveUp,
+            UserAction::Submit(ref operation)
+            | UserAction::Simulate(
+                SimulatedFault::SubmitTo(_, ref operation)
+                | SimulatedFault::SubmitBeside(_, ref operation)
+                | SimulatedFault::Call(_, _, ref operation),
+            ) => Act::Call(operation.clone()),
+            _ => return None,
+        })
+    }
+
+    /// Reports whether an action that begins with this act can go on with another one.
+    pub fn goes_with(&self, next: &Act) -> bool {
+        match (self, next) {
+            (Act::Call(_) | Act::Admin(_) | Act::Message(..), _) => false,
+            // This puts new timers to use.
+            (Act::Set(Setting::Timers { .. }), Act::FireTimer(_)) => true,
+            (Act::SetPaused(_, first), Act::SetPaused(_, next)) => first == next,
+            _ => std::mem::discriminant(self) == std::mem::discriminant(next),
+        }
+    }
+
+    /// Returns the node that it stops, starts, pauses or wakes.
+    pub fn node(&self) -> Option<NodeId> {
+        match *self {
+            Act::Crash(id) | Act::Start(id) | Act::Wipe(id) | Act::SetPaused(id, _) | Act::FireTimer(id) => Some(id),
+            _ => None,
+        }
+    }
+}

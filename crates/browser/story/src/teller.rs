@@ -1,0 +1,234 @@
+//! Turns a journal and the reports of the nodes into the story, for every kind of run.
+//!
+//! The teller goes through the instants of the run in their order, however late a report arrives. At each, it takes the entries of the
+//! journal, then the reports by the numbers of their nodes, and then adds the sentences that have come true. So the story depends only on the
+//! run: the live page, a file and a link tell the same.
+
+mod nodes;
+
+use std::collections::VecDeque;
+
+use node::client::Failure;
+use node::protocol::{NodeEvent, Report};
+use raft_core::{Event, Instant, NodeId, Options};
+use trace::ClientEvent;
+
+use crate::client_talks::Exchange;
+use crate::cluster::Cluster;
+use crate::episodes::{Claim, Episode, Recall, Story};
+use crate::journal::{Act, Action, Author, Journal, Record, Setup};
+use crate::lanes::Lanes;
+
+/// While the story waits for something, it is also updated at each multiple of this time, in microseconds.
+const TICK_US: u64 = 10_000;
+
+/// What a teller learns from a node.
+#[derive(Clone, Debug)]
+pub enum NodeNews {
+    /// The first report of a boot. It has the whole state.
+    Began(Box<Report>),
+    /// The whole state with which a branch or a link goes on.
+    Continued(Box<Report>),
+    /// A further report.
+    Report(Box<Report>),
+    /// The boot has ended.
+    Ended,
+}
+
+/// Tells one run. Give it entries and news in any order, and call [`Teller::tell_before`] for an instant before which none is missing.
+#[derive(Debug, Default)]
+pub struct Teller {
+    /// The story so far.
+    pub story: Story,
+    /// The lanes so far.
+    pub lanes: Lanes,
+    /// The nodes at the last instant that was told. Those that are down know of no commits, as in a link.
+    cluster: Cluster,
+    setup: Setup,
+    /// The last instant that was told.
+    now: Instant,
+    /// What is not told yet.
+    entries: Journal,
+    news: VecDeque<(Instant, NodeId, NodeNews)>,
+    /// The nodes whose news do not count until they are started again: see [`Record::Silent`].
+    silent: Vec<NodeId>,
+}
+
+impl Teller {
+    /// Starts at an instant, with nodes that are numbered from 1 to `count` and are down.
+    pub fn new(at: Instant, count: u8) -> Teller {
+        Teller {
+            cluster: Cluster::new((1..=count).map(NodeId)),
+            now: at,
+            ..Teller::default()
+        }
+    }
+
+    /// Takes over what lasts from before its first instant. Call this after [`Teller::introduce`].
+    pub fn continue_after(&mut self, earlier: &Journal, recall: &Recall) {
+        for (_, record) in earlier.between(self.now, self.now).entries() {
+            match record {
+                Record::Action(action) if action.call().is_some() => self.story.calls.add(action),
+                Record::Action(action) => {
+                    for act in &action.acts {
+                        if !matches!(act, Act::Start(id) if self.is_up(*id)) {
+                            self.carry_out(act);
+                        }
+                    }
+                }
+                record => self.take(record),
+            }
+        }
+        self.story.remember(recall, self.now, &self.cluster);
+    }
+
+    /// Notes an entry of the journal.
+    pub fn add(&mut self, at: Instant, record: Record) {
+        self.story.awaits_action |= begins_episode(&record);
+        self.entries.add(at.max(self.now), record);
+    }
+
+    /// Notes news from a node.
+    pub fn hear(&mut self, at: Instant, node: NodeId, news: NodeNews) {
+        let at = at.max(self.now);
+        let position = self
+            .news
+            .partition_point(|(then, other, _)| (*then, *other) <= (at, node));
+        self.news.insert(position, (at, node, news));
+    }
+
+    /// Returns the next instant that may add a sentence. It can be told when all nodes have got beyond it.
+    pub fn awaited(&self) -> Option<Instant> {
+        if self.story.is_watching() {
+            return self.next_instant();
+        }
+        let wins = |(_, event): &(Instant, NodeEvent)| matches!(event, NodeEvent::Raft(Event::BecameLeader { .. }));
+        let won = self
+            .news
+            .iter()
+            .find(|(.., news)| matches!(news, NodeNews::Report(report) if report.events.iter().any(wins)));
+        self.entries
+            .entries()
+            .first()
+            .map(|(at, _)| *at)
+            .or(won.map(|(at, ..)| *at))
+    }
+
+    fn next_instant(&self) -> Option<Instant> {
+        let tick = Instant((self.now.0 / TICK_US + 1).saturating_mul(TICK_US));
+        let firsts = [
+            self.entries.entries().first().map(|(at, _)| *at),
+            self.news.front().map(|(at, ..)| *at),
+            self.story.is_watching().then_some(tick),
+        ];
+        firsts.into_iter().flatten().min()
+    }
+
+    /// Tells all instants before this one. Reports whether the story has changed.
+    pub fn tell_before(&mut self, end: Instant) -> bool {
+        while let Some(at) = self.next_instant().filter(|at| *at < end) {
+            self.now = at;
+            let entries = self.entries.take_until(at);
+            let mut is_due = !entries.is_empty() || at.0.is_multiple_of(TICK_US);
+            entries.iter().for_each(|(_, record)| self.take(record));
+            while let Some((_, node, news)) = self.news.pop_front_if(|(then, ..)| *then == at) {
+                is_due |= self.take_news(node, news);
+            }
+            if is_due {
+                self.story.update(at, &self.cluster);
+            }
+        }
+        self.story.awaits_action = self.entries.entries().iter().any(|(_, record)| begins_episode(record));
+        std::mem::take(&mut self.story.has_changed)
+    }
+
+    /// Drops everything after an instant, because the cluster was rolled back to it.
+    pub fn roll_back(&mut self, at: Instant) {
+        self.tell_before(at);
+        (self.now, self.entries, self.news) = (at, Journal::default(), VecDeque::new());
+        self.story.roll_back(at);
+        self.lanes.roll_back(at);
+    }
+
+    /// Ends the story with its run, and with a [`Claim::Violated`] if there is one. Returns the episodes and the lanes.
+    pub fn finish(self, at: Instant, violation: Option<Claim>) -> (Vec<Episode>, Lanes) {
+        (self.story.into_episodes(at, violation, &self.cluster), self.lanes)
+    }
+
+    /// Ends in the middle of a run, and drops what the episodes tell after `at`. An open episode gets no ending.
+    pub fn interrupt(mut self, at: Instant) -> (Vec<Episode>, Lanes) {
+        if !self.story.is_open() {
+            self.story.close(self.now, &self.cluster);
+        }
+        self.story.roll_back(at);
+        (self.story.episodes().to_vec(), self.lanes)
+    }
+
+    fn take(&mut self, record: &Record) {
+        if record.ends_history() {
+            self.story
+                .change_history(self.now, *record != Record::Rollback, &self.cluster);
+            self.cluster.members().into_iter().for_each(|id| self.wipe(id));
+            self.cluster.forget_configuration();
+        }
+        match record {
+            Record::Action(action) => {
+                if begins_episode(record) && self.concerns_members(action) {
+                    self.story.begin(self.now, action, &self.cluster);
+                }
+                action.acts.iter().for_each(|act| self.carry_out(act));
+            }
+            Record::Begun(id, client, operation) => self.story.calls.begin(*id, *client, operation, self.now),
+            Record::Client(client, event) => self.follow_client(*client, event),
+            Record::Load(count, failed) => self.story.count_load(*count as usize, *failed as usize),
+            Record::Setup(setup) => {
+                (self.setup, self.story.timing) = (*setup, setup.timing);
+                setup
+                    .node_count
+                    .into_iter()
+                    .for_each(|count| self.cluster.set_node_count(count.into()));
+                self.cluster.set_rules(setup.rules);
+                self.cluster.options = Options::of(setup.features);
+                self.cluster.members().into_iter().for_each(|id| self.set_storage(id));
+            }
+            Record::Silent(node) => self.silent.push(*node),
+            Record::Place(_) | Record::Queue(_) | Record::Rollback => {}
+        }
+        self.story.queue = record.queue().or(self.story.queue);
+    }
+
+    /// Reports whether an action is worth an episode. A script starts a node before it joins, and that belongs to the change.
+    fn concerns_members(&self, action: &Action) -> bool {
+        let is_member = |id| self.cluster.node(id).is_some_and(|node| node.is_member());
+        action.acts.iter().any(|act| match *act {
+            Act::Start(id) => is_member(id),
+            _ if action.author == Author::Person => true,
+            Act::Crash(id) => is_member(id) && self.cluster.node(id).is_some_and(|node| node.runs()),
+            Act::Wipe(id) => is_member(id),
+            Act::Link { from, to, cut } => is_member(from) && is_member(to) && cut != self.cluster.is_cut(from, to),
+            Act::Message(..) | Act::GiveUp | Act::Set(_) => false,
+            _ => true,
+        })
+    }
+
+    fn follow_client(&mut self, client: u16, event: &ClientEvent) {
+        let Some(call) = self.story.calls.of_client(client) else {
+            return;
+        };
+        let result = match *event {
+            ClientEvent::Sent(session, sequence) => return call.key = Some((session, sequence)),
+            ClientEvent::Invoked(_) => return,
+            ClientEvent::Returned(result) => result.map_err(Failure::Queue),
+            ClientEvent::Cancelled => Err(Failure::Cancelled),
+            ClientEvent::GaveUp => Err(Failure::OutcomeUnknown),
+        };
+        call.result = Some((self.now, result));
+        if let Some(node) = call.beside {
+            self.lanes.talks.add(self.now, node, Exchange::Ending(result.ok()));
+        }
+    }
+}
+
+fn begins_episode(record: &Record) -> bool {
+    matches!(record, Record::Action(action) if !matches!(action.author, Author::Page | Author::Load))
+}

@@ -1,0 +1,71 @@
+//! What the stage shows of a run beside its nodes.
+
+use raft_core::{Instant, NodeId};
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::Cluster;
+use crate::episodes::call_name;
+use crate::journal::{ActionId, Author, Journal, QueueName};
+
+/// The place of the person at an instant, and what they have before them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Viewpoint {
+    /// A node on their side of a cut.
+    pub place: Option<NodeId>,
+    /// The queue that they look at.
+    pub queue: Option<QueueName>,
+    /// Their calls without an answer, the oldest first.
+    pub tickets: Vec<Ticket>,
+    /// How long a message takes at least, in milliseconds.
+    pub delay_ms: u64,
+    /// How many messages get lost, in percent.
+    pub loss_percent: u64,
+}
+
+/// A call of the person, from the click to the answer.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Ticket {
+    /// Its action.
+    pub id: ActionId,
+    /// Its name, such as "push 7".
+    pub name: String,
+    /// A node on its side of a cut.
+    pub beside: Option<NodeId>,
+    /// Whether it waits behind an earlier call.
+    pub is_in_line: bool,
+}
+
+impl Journal {
+    /// Returns the viewpoint at an instant.
+    pub fn viewpoint(&self, at: Instant) -> Viewpoint {
+        let own = self
+            .open_calls(at)
+            .into_iter()
+            .filter(|call| call.action.author == Author::Person);
+        let tickets = own.map(|call| Ticket {
+            id: call.action.id,
+            name: call_name(call.operation),
+            beside: call.action.beside,
+            is_in_line: call.client.is_none(),
+        });
+        let setup = self.setup_at(at).unwrap_or_default();
+        Viewpoint {
+            place: self.place_at(at),
+            queue: self.queue_at(at),
+            tickets: tickets.collect(),
+            delay_ms: setup.delay_ms,
+            loss_percent: setup.loss_percent,
+        }
+    }
+}
+
+impl Cluster {
+    /// Returns the node that a person talks to from a place: the leader of that side, if it has one.
+    pub fn node_at_place(&self, place: Option<NodeId>) -> NodeId {
+        let stood = place
+            .filter(|id| self.node(*id).is_some())
+            .or(self.leader().map(|leader| leader.id))
+            .unwrap_or(NodeId(1));
+        self.leader_beside(stood).map_or(stood, |leader| leader.id)
+    }
+}
