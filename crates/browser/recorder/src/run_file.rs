@@ -119,7 +119,7 @@ pub(crate) struct SavedRun {
     pub(crate) journals: Journals,
 }
 
-/// Who has done what in the runs of a file.
+/// The journals of the runs in a file.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Journals {
     /// The journal of the first run, if it has one.
@@ -208,7 +208,7 @@ pub(crate) enum RunFilePart {
     Unanswered(Unanswered),
     /// What a person has altered before the first run.
     Alterations(Vec<(Instant, Alteration)>),
-    /// Who has done what. It comes before the first run.
+    /// The journals. They come before the first run.
     Journals(Journals),
 }
 

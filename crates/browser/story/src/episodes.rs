@@ -95,7 +95,7 @@ pub struct Episode {
     pub title: String,
     /// What the person did, such as `You crashed the leader`. Empty if no action caused the episode.
     pub heading: String,
-    /// Who has acted, if anybody has.
+    /// The author of the action. `None`: no action began this episode.
     pub author: Option<Author>,
     /// What the story knew when it began.
     pub recall: Recall,

@@ -207,7 +207,7 @@ impl Calls {
         self.open.iter().any(|call| call.id != own)
     }
 
-    /// Reports whether all other calls than this one are told, or can get no result.
+    /// Reports whether each call except `own` is already told or can get no result.
     pub(super) fn are_told(&self, own: ActionId, cluster: &Cluster) -> bool {
         self.open
             .iter()

@@ -20,7 +20,7 @@ impl Story {
         while let Some(won) = self.news.take_election(now, wait, &self.timing) {
             self.tell_election(&won, now, cluster);
         }
-        // An election is told when its winner has committed. Whatever has happened since must follow it.
+        // An election is told when its winner has committed. Later events must be told after it.
         if self.news.has_winner {
             return;
         }

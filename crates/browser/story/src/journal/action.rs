@@ -10,7 +10,7 @@ use trace::{SimulatedFault, UserAction};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ActionId(pub u32);
 
-/// Who has acted.
+/// The author of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Author {
     /// The person at the page.

@@ -75,7 +75,7 @@ impl<S: Surroundings> Player<'_, S> {
     /// Goes on in the story of the present. Reports whether time must stand.
     pub(super) fn read_on(self) -> bool {
         let (motion, is_paused) = (self.motion(), self.page.is_stopped());
-        // Whoever clicks again has stopped reading the earlier sentences.
+        // A new click means that the person has stopped reading the earlier sentences.
         let clicked = self
             .page
             .live_story()
