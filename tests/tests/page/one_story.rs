@@ -84,6 +84,8 @@ fn a_crash_during_a_push_to_a_second_queue() {
         first_screen(page);
         set_pace(page, "off");
         press(page, "push", "You pushed 42");
+        page.submit("push 1 3");
+        story_of(page, "A client sends “push 3”");
         press(page, "new-queue", "new queue");
         set_pace(page, "on");
         page.click("[data-do=push]");

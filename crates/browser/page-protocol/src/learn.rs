@@ -1,9 +1,9 @@
-//! The messages about lessons. The recorder plays them and judges the learner; the page shows texts and keeps the progress.
+//! The messages about lessons. The recorder builds their runs and judges the learner; the page plays them and keeps the progress.
 
 use raft_core::{Features, Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
-use crate::RunId;
+use crate::{Route, RunId};
 use trace::UserAction;
 
 /// The answer of a learner who only wants to see what happens.
@@ -30,8 +30,6 @@ pub enum LearnRequest {
     ReduceMotion(bool),
     /// Drops a [`Cue`] that was not sent yet, and gives later ones this number. The page then knows an outdated cue.
     NumberCues(u32),
-    /// Has the recorder play the last [`Cue`], because the page does not.
-    PlayCue,
     /// Lets the lesson's run go on after its end, without the rest of the script.
     RunOn,
 }
@@ -43,22 +41,19 @@ pub enum LearnReport {
     Card(String, About),
     /// The open lesson; `None` if there is none.
     Lesson(Option<Box<LessonView>>),
-    /// Whether the shown instant moves forward by itself.
-    Playing(bool),
     /// The page has the story of the lesson's run, and can play it.
     Cue(Cue),
 }
 
-/// A part of a lesson's run that the page plays at a reader's pace, up to the end of the story. A page that shows no
-/// story gets no cues, because the recorder then plays by itself.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A part of a lesson's run. The page plays it at a reader's pace up to the end of the story, or else along its route.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cue {
     /// The number from the last [`LearnRequest::NumberCues`].
     pub number: u32,
-    /// The first instant. The page already shows it.
-    pub from: Instant,
     /// What the part is.
     pub kind: CueKind,
+    /// The route. The page already shows its first instant.
+    pub route: Route,
 }
 
 /// The parts of a lesson's run that are played.

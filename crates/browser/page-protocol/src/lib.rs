@@ -10,6 +10,7 @@ mod given_logs;
 mod learn;
 mod paper;
 mod request;
+mod route;
 mod runs;
 mod teach;
 mod timeline;
@@ -28,6 +29,7 @@ pub use self::given_logs::*;
 pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
+pub use self::route::{Advance, Position, Route};
 pub use self::runs::*;
 pub use self::teach::*;
 pub use self::timeline::{AxisMode, COLOURS, Gesture, Kinds, TimelineView, Tip, ViewRequest};
@@ -287,6 +289,15 @@ pub enum FromRecorder {
     Story(Vec<u8>),
     /// A notice that the recorder cannot read a message of the page. A reload helps.
     OtherVersion(String),
+    /// Answers [`Request::Advance`].
+    Advanced {
+        /// Where the move was to begin.
+        from: Option<Position>,
+        /// Where it has led. `None` if the run has ended, or a person has gone elsewhere.
+        to: Option<Position>,
+    },
+    /// Answers [`Request::PlayChanges`].
+    Route(Route),
 }
 
 /// How a member continues after a rollback.

@@ -53,9 +53,9 @@ pub enum Request {
         /// Whether it is the later one.
         later: bool,
     },
-    /// Moves the shown past instant forward at this speed; `None` stops that.
-    Play(Option<f64>),
-    /// Plays the rest of the shown branch, change by change.
+    /// Moves the shown past instant forward.
+    Advance(crate::Advance),
+    /// Asks for a route through the rest of the shown branch, from change to change.
     PlayChanges,
     /// Renames the shown run.
     Rename(String),
@@ -67,8 +67,6 @@ pub enum Request {
     Grab(NodeId, MessageId),
     /// Acts on the selected message.
     AlterMessage(MessageAction),
-    /// Makes a node's timer run out.
-    FireTimer(NodeId),
     /// Changes the view of the timeline.
     View(ViewRequest),
     /// Saves a node's state as JSON.
@@ -96,7 +94,6 @@ impl Request {
                 | Request::Note(_)
                 | Request::Grab(..)
                 | Request::AlterMessage(_)
-                | Request::FireTimer(_)
         )
     }
 }

@@ -64,9 +64,8 @@ impl Learning {
                 self.go_to_step(recording, 0);
             }
             LearnRequest::Close => self.close_lesson(recording),
-            LearnRequest::ReduceMotion(reduces) => recording.playback.jumps = reduces,
+            LearnRequest::ReduceMotion(reduces) => self.cues.jumps = reduces,
             LearnRequest::NumberCues(number) => self.cues.renumber(number),
-            LearnRequest::PlayCue => self.cues.play_last(recording),
             LearnRequest::RunOn => self.run_on(recording),
         }
     }
@@ -190,7 +189,7 @@ impl Learning {
             let is_there = shown_at == open.excerpt().at;
             // With a story, the way to the step's instant belongs to the step.
             let is_told = recording.sends_stories() && shown_at < open.excerpt().at;
-            let may_move = open.is_challenge() || open.awaits_instant() || recording.playback.has_target() || is_told;
+            let may_move = open.is_challenge() || open.awaits_instant() || recording.is_on_route() || is_told;
             view.is_elsewhere = if open.has_live_task() {
                 (recording.view.run, recording.view.at) != (LIVE, None)
             } else {
@@ -199,7 +198,7 @@ impl Learning {
             // The learner sees the goal reached before reading about it.
             open.unseen_goal
                 .take_if(|at| shown_at >= *at || !recording.sends_stories());
-            let is_on_its_way = recording.playback.has_target() || open.unseen_goal.is_some();
+            let is_on_its_way = recording.is_on_route() || open.unseen_goal.is_some();
             if let Some(task) = view.task.as_mut().filter(|_| open.is_challenge() && is_on_its_way) {
                 task.reached = task.reached.min(task.goals.len().saturating_sub(1) as u32);
                 view.captions.clear();

@@ -1,10 +1,8 @@
 //! [`Recorder`]: passes each message of the page to the part that handles it, and lets all parts work in turn.
 
 use node::clock::Clock;
-use node::protocol::ToNode;
 use page_protocol::{Answer, ConfirmableAction, Question, Request, ToRecorder};
 use raft_core::NodeId;
-use trace::UserAction;
 
 use crate::files::RunFiles;
 use crate::recording::{KEPT_BYTES_MAX, LongWork, Recording};
@@ -220,7 +218,7 @@ impl Recorder {
             ToRecorder::Fault { at, key, text } => self.recording.live_mut().fault(at, key, text),
             ToRecorder::Journal(bytes) => {
                 if let Ok(entry) = node::codec::decode(&bytes) {
-                    self.recording.live_mut().add_entry(entry);
+                    self.recording.add_live_entry(entry);
                 }
             }
             ToRecorder::ClientEvents(events) => {
@@ -318,19 +316,15 @@ impl Recorder {
             Request::Paper(request) => self.recording.handle_paper_request(request),
             Request::ExplainElection(leader) => self.recording.follow_election(leader),
             Request::SendStories(are_wanted) => self.recording.send_stories(are_wanted),
-            Request::Play(speed) => self.recording.play(speed),
-            Request::PlayChanges => self.recording.play_changes(self.recording.run_shown().end()),
+            Request::Advance(advance) => self.recording.advance(advance),
             Request::Rename(name) => self.recording.name(self.recording.view.run, &name),
             Request::Note(text) => self.recording.note(&text),
             Request::Grab(to, message) => self.recording.grab(to, message),
             Request::AlterMessage(action) => self.recording.alter_message(action, &mut *self.tools),
-            Request::FireTimer(node) => {
-                self.recording
-                    .act_on_node(node, ToNode::FireTimer, UserAction::FireTimer(node), &mut *self.tools)
-            }
             Request::View(request) => self.recording.change_view(request),
             // The tools have taken these.
             Request::WithAndWithout
+            | Request::PlayChanges
             | Request::OpenFuture(_)
             | Request::Export(_)
             | Request::SaveState(_)

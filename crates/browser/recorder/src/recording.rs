@@ -16,10 +16,10 @@ mod paper;
 mod paper_tab;
 mod pending_instant;
 mod pending_question;
-mod playback;
 mod retention;
 pub(crate) mod rollback;
 mod rollback_cost;
+mod routes;
 mod shown_nodes;
 mod sides;
 mod state_checks;
@@ -84,7 +84,6 @@ pub struct Recording {
     segment_counts: gaps::SegmentCounts,
     pub(crate) view: View,
     pub(crate) timeline: TimelineControl,
-    pub(crate) playback: playback::Playback,
     /// Requests to compare a node's state with the tape.
     checks: Vec<Check>,
     /// The latest durations of each kind of work, in microseconds, oldest first.
@@ -120,7 +119,7 @@ impl Recording {
             segment_counts: BTreeMap::new(),
             view: View::default(),
             timeline: TimelineControl::new(),
-            playback: playback::Playback::default(),
+
             checks: Vec::new(),
             durations: BTreeMap::new(),
             rollback: rollback::RollbackState::default(),
@@ -210,7 +209,7 @@ impl Recording {
     }
 
     pub(crate) fn look(&mut self, at: Option<Instant>) {
-        self.view.at = at;
+        (self.view.at, self.view.on_route) = (at, None);
         // The open question was about the previous instant.
         self.rollback.confirmation = None;
         self.view.is_stale = true;
@@ -276,7 +275,6 @@ impl Recording {
 
     /// Sends the shown instant to the page if it has changed, and returns whether it has.
     pub(crate) fn send_instant(&mut self, wall_ms: f64) -> bool {
-        self.advance_playback(wall_ms);
         self.refresh_incomplete_instant(wall_ms);
         self.give_up_checks(wall_ms);
         self.give_up_missing_inputs(wall_ms);
@@ -285,6 +283,7 @@ impl Recording {
         if was_stale {
             self.send_shown();
         }
+        self.out.extend(self.view.advanced.take());
         // While the timeline follows the present, screen readers get a description every few seconds, not with each frame.
         const ANNOUNCED_EVERY_US: u64 = 5_000_000;
         if was_stale || self.now.0 >= self.view.announced_at.0.saturating_add(ANNOUNCED_EVERY_US) {

@@ -32,6 +32,7 @@ impl Tools for Toolbox {
             ToRecorder::OpenFile { name, bytes } if !read_lesson_file(recording, &name, &bytes) => {
                 files.open_file(recording, name, bytes)
             }
+            ToRecorder::Do(Request::PlayChanges) => recording.send_route(),
             ToRecorder::Do(Request::WithAndWithout) => self.searches.with_and_without(recording),
             ToRecorder::Do(Request::OpenFuture(recipe)) => open_future(recording, &recipe),
             ToRecorder::Do(Request::Export(product)) => files.export(recording, product),

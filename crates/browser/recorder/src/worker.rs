@@ -52,8 +52,6 @@ const ALERT_MS: f64 = 1_000.0;
 const BUSY_MS: f64 = 40.0;
 /// The shortest rest after a picture of a running cluster, in wall milliseconds.
 const FRAME_MS: f64 = 50.0;
-/// The rest between two frames while the past is played, in wall milliseconds.
-const PLAYED_FRAME_MS: i32 = 40;
 /// How long it waits for a frame of the screen before it sends updates without one, in wall milliseconds.
 const NO_FRAME_MS: i32 = 250;
 /// The rest after a picture of a running cluster, as a multiple of the time that the picture took.
@@ -361,12 +359,6 @@ impl Host {
                 }
                 host.show();
                 host.paint();
-                if host
-                    .recorded(|recorder| recorder.recording.is_playing())
-                    .unwrap_or_default()
-                {
-                    host.after(PLAYED_FRAME_MS, Host::frame);
-                }
             });
             let _ = scope().request_animation_frame(draw.unchecked_ref());
         }

@@ -320,7 +320,7 @@ impl Story {
         }
     }
 
-    /// Adds an episode with this title and heading. An election is told after its end, but episodes never overlap.
+    /// Adds an episode. It begins no earlier than the last sentence, even if it is an election whose first timeout came before that.
     fn add_episode(&mut self, mut began: Instant, (title, heading): (String, String), recall: Recall) -> &mut Episode {
         if let Some(last) = self.episodes.last_mut() {
             began = began.max(last.last_instant());

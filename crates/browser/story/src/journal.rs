@@ -6,6 +6,7 @@
 //! Files and links store these types, so a new variant comes last.
 
 mod action;
+mod load;
 
 use ftqueue::Operation;
 use node::protocol::{MessageAction, MessageId};
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use trace::ClientEvent;
 
 pub use action::{Act, Action, ActionId, Author, QueueName, Setting};
+pub use load::{LoadSum, RecentCalls};
 
 /// The most entries of a journal: some thousand clicks. Beyond this, it keeps of its older half only what still matters.
 const ENTRIES_MAX: usize = 16_384;

@@ -152,7 +152,7 @@ impl Outcome {
         for (_, record) in journal.entries() {
             match record {
                 // A pop may have taken the item.
-                Record::Begun(_, _, Operation::Write(Write::Pop { .. })) => return,
+                Record::Begun(_, _, Operation::Write(Write::Pop { .. })) | Record::Load(..) => return,
                 Record::Begun(_, client, operation) => drop(open.insert(client, operation)),
                 Record::Client(client, ClientEvent::Returned(Ok(Answer::Pushed))) => {
                     if let Some(&Operation::Write(Write::Push { qid, item })) = open.remove(client) {

@@ -155,7 +155,7 @@ fn show_current_step() {
     // The handler of `hashchange` opens such a link.
     let is_new_link = !is_known() && browser::window().location().hash().is_ok_and(|hash| !hash.is_empty());
     IS_NEW_LINK.set(is_new_link);
-    app.end_replay();
+    app.player().stop();
     let is_open = topic == Topic::of_open_lesson();
     let closes_lesson = topic == Topic::Runs && !is_new_link && (!is_open || learning().is_opening.get_untracked());
     IS_CLOSING.set(false);

@@ -255,7 +255,10 @@ fn tick(panel: LoadPanel, number: u64) {
     });
     let Some(operations) = operations else { return };
     for operation in operations {
-        app().submit(operation, move |returned| count(number, &returned));
+        app().submit(operation, move |returned| {
+            app().count_load(&returned.done);
+            count(number, &returned);
+        });
     }
     let numbers = RUN.with_borrow_mut(|run| run.numbers(wall_ms()));
     if let Some(numbers) = numbers {

@@ -199,7 +199,7 @@ pub(crate) fn ring_buttons(source: Source, count: usize) -> impl IntoView {
                 .map(move |other| (one, other))
         });
     let links: Vec<_> = links
-        .map(|(one, other)| view! { <LinkHandle one other count /> })
+        .map(|(one, other)| view! { <LinkHandle source one other count /> })
         .collect();
     let nodes: Vec<_> = members().map(|id| view! { <NodeButton source id count /> }).collect();
     (links, nodes)
@@ -315,7 +315,7 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
 }
 
 #[component]
-fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
+fn LinkHandle(source: Source, one: NodeId, other: NodeId, count: usize) -> impl IntoView {
     let ((x0, y0), (x1, y1)) = (centre_of(one, count), centre_of(other, count));
     let (across, down) = (x1 - x0, y1 - y0);
     // As long as the visible line between the nodes, and turned like it.
@@ -326,12 +326,12 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
         (Math::hypot(across, down) - 2.6 * node_radius(count)).max(0.05) * 100.0,
         Math::atan2(down, across),
     );
-    let cut = move |app: &App| {
-        let cluster = app.shown();
+    let cut = move |screen: &Screen| {
+        let cluster = screen.cluster;
         (cluster.is_cut(one, other), cluster.is_cut(other, one))
     };
-    let name = move |app: &App| {
-        let state = match cut(app) {
+    let name = move |screen: &Screen| {
+        let state = match cut(screen) {
             (false, false) => "open".to_owned(),
             (true, true) => "cut".to_owned(),
             (true, false) => format!("cut from {one} to {other}"),
@@ -339,9 +339,16 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
         };
         format!("Link {one} – {other}, {state}")
     };
-    let class = text(move |app| if cut(app) == (false, false) { "link" } else { "link cut" }.to_owned());
-    let sign = text(move |app| {
-        match cut(app) {
+    let class = source.text(move |screen| {
+        if cut(screen) == (false, false) {
+            "link"
+        } else {
+            "link cut"
+        }
+        .to_owned()
+    });
+    let sign = source.text(move |screen| {
+        match cut(screen) {
             (false, false) => "",
             (true, true) => "//",
             (true, false) => "/ ▸",
@@ -349,20 +356,20 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
         }
         .to_owned()
     });
-    let title = text(move |app| {
+    let title = source.text(move |screen| {
         format!(
             "{}. Click to cut it both ways, then one way, then the other way, then to repair it.",
-            name(app)
+            name(screen)
         )
     });
-    let is_unused = flag(move |app| {
+    let is_unused = source.flag(move |screen| {
         [one, other]
             .iter()
-            .any(|id| app.shown().node(*id).is_some_and(Node::is_removed))
+            .any(|id| screen.cluster.node(*id).is_some_and(Node::is_removed))
     });
     let turn = act(move || {
         let app = app();
-        let (there, back) = match cut(&app) {
+        let (there, back) = match source.peek(cut) {
             (false, false) => (true, true),
             (true, true) => (true, false),
             (true, false) => (false, true),
@@ -371,7 +378,7 @@ fn LinkHandle(one: NodeId, other: NodeId, count: usize) -> impl IntoView {
         app.cut_link(one, other, there, back);
     });
     view! {
-        <button class=class prop:style=style hidden=is_unused data-word="link" aria-label=text(name) title=title on:click=turn>
+        <button class=class prop:style=style hidden=is_unused data-word="link" aria-label=source.text(name) title=title on:click=turn>
             <span aria-hidden="true">{sign}</span>
         </button>
     }

@@ -96,10 +96,9 @@ pub(super) fn start() {
         app().signals.layout.track();
         untrack(|| app().follow_layout());
     });
-    // The player, the sentence and the timeline depend on the step, and on whether the recorder plays it.
+    // The player, the sentence and the timeline depend on the step.
     Effect::new(|| {
         learning().lesson.track();
-        learning().is_playing.track();
         untrack(|| app().touch());
     });
     browser::on(&browser::window(), "resize", || {

@@ -138,7 +138,7 @@ fn the_link_to_an_election_or_a_push_is_short_and_has_the_same_states_and_story(
 }
 
 /// Goes on in a what-if, and holds its ending against the nodes there.
-fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, ending: &Ending) -> Pair {
+pub(crate) fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, ending: &Ending) -> Pair {
     let pair: Pair = decode(&tab.ask(&Ask::Compare(passage.clone(), change))).unwrap();
     assert!(pair.ending == *ending && !ending.differences().is_empty(), "{change:?}");
     tab.ask(&Ask::Continue(passage.clone(), change));

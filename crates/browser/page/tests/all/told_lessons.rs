@@ -37,7 +37,7 @@ fn shown_at(tab: &Tab) -> Instant {
 #[track_caller]
 fn take_cue(tab: &mut Tab) -> Cue {
     let cue = tab.cue.take().expect("a cue");
-    assert_eq!(shown_at(tab), cue.from);
+    assert_eq!(shown_at(tab), cue.route.from.1);
     assert!(!tab.lesson.is_elsewhere);
     cue
 }
@@ -61,7 +61,7 @@ fn a_step_is_told_up_to_its_question_and_goes_on_after_the_answer() {
 
     learn(&mut tab, LearnRequest::Answer(NO_ANSWER));
     let cue = take_cue(&mut tab);
-    assert_eq!((cue.from, cue.kind), (asked.until, CueKind::Sequel));
+    assert_eq!((cue.route.from.1, cue.kind), (asked.until, CueKind::Sequel));
     let (before, after) = (text(&asked), text(&checked_story(&mut tab)));
     let added = after.strip_prefix(before.trim_end()).expect("told sentences stay");
     assert!(added.contains("becomes leader"));
@@ -85,12 +85,12 @@ fn a_step_plays_its_own_episodes_and_of_many_only_the_last() {
     let played = |tab: &mut Tab| {
         let cue = take_cue(tab);
         let story = checked_story(tab).after(&Story::default(), &Lanes::default()).story;
-        let place = match start(&story, cue)? {
+        let place = match start(&story, &cue)? {
             Start::Episode(episode) => Place { episode, told: 0 },
-            Start::Here => story.place_at(cue.from).unwrap(),
+            Start::Here => story.place_at(cue.route.from.1).unwrap(),
         };
         let later = std::iter::successors(story.after(place), |(place, _)| story.after(*place));
-        Some(later.inspect(|(_, at)| assert!(*at >= cue.from)).count())
+        Some(later.inspect(|(_, at)| assert!(*at >= cue.route.from.1)).count())
     };
     let mut tab = open("101-five-copies");
     assert_eq!(played(&mut tab), None, "the step begins at its end");
@@ -116,17 +116,14 @@ fn the_instants_that_a_question_offers_are_drawn_but_not_told() {
 }
 
 #[test]
-fn the_recorder_plays_by_itself_without_a_story_and_with_reduced_motion() {
-    for request in [
-        ToRecorder::Do(Request::SendStories(false)),
-        ToRecorder::Learn(LearnRequest::ReduceMotion(true)),
-    ] {
-        let mut tab = open("103-when-the-leader-fails");
-        take_cue(&mut tab);
-        tab.send(request);
-        learn(&mut tab, LearnRequest::Go(2));
-        assert_eq!(tab.cue, None);
-    }
+fn a_step_has_a_route_without_a_story_and_jumps_to_its_end_with_reduced_motion() {
+    let mut tab = open("103-when-the-leader-fails");
+    tab.send(ToRecorder::Do(Request::SendStories(false)));
+    learn(&mut tab, LearnRequest::Go(2));
+    let stops = take_cue(&mut tab).route.stops;
+    learn(&mut tab, LearnRequest::ReduceMotion(true));
+    learn(&mut tab, LearnRequest::Go(2));
+    assert_eq!((&tab.cue, stops), (&None, vec![shown_at(&tab)]));
 }
 
 #[test]
@@ -136,13 +133,13 @@ fn a_challenge_previews_an_action_and_shows_its_goal_before_it_says_so() {
     let began = shown_at(&tab);
     tab.send(ToRecorder::Act(UserAction::Start(NodeId(4))));
     let cue = take_cue(&mut tab);
-    assert_eq!((cue.from, cue.kind), (began, CueKind::Preview));
+    assert_eq!((cue.route.from.1, cue.kind), (began, CueKind::Preview));
     let previewed = checked_story(&mut tab);
     assert!(text(&previewed).contains("Node 4 is back."));
 
     look_at(&mut tab, previewed.until);
     learn(&mut tab, LearnRequest::RunOn);
-    assert_eq!(take_cue(&mut tab).from, previewed.until);
+    assert_eq!(take_cue(&mut tab).route.from.1, previewed.until);
     tab.send(ToRecorder::Act(UserAction::FireTimer(NodeId(4))));
     assert_eq!(take_cue(&mut tab).kind, CueKind::Solution);
     assert!(!is_solved(&tab));

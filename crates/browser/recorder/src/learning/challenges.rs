@@ -26,7 +26,6 @@ impl Learning {
     pub(super) fn show_challenge(&mut self, recording: &mut Recording) {
         let Some(open) = &self.open else { return };
         let at = open.bookmark.attempt.last().map_or(open.step().1.at, |(at, _)| *at);
-        recording.play(None);
         recording.look(Some(at));
         show_between(recording, Instant(at.0.saturating_sub(BEFORE.0)), at + AFTER);
         self.judge_challenge(recording);
@@ -34,12 +33,7 @@ impl Learning {
 
     /// Adds an action to the attempt, if a challenge is shown. Returns whether one is.
     pub(super) fn act_in_challenge(&mut self, recording: &mut Recording, action: &UserAction) -> bool {
-        // During a preview, the challenge's time still stands at the last action. Only a message belongs to the shown instant.
-        let origin = recording
-            .playback
-            .origin()
-            .filter(|_| !matches!(action, UserAction::AlterMessage { .. }));
-        let (shown, at) = (recording.view.run, origin.unwrap_or(recording.shown().1));
+        let (shown, at) = (recording.view.run, recording.shown().1);
         let Some(open) = self
             .open
             .as_mut()
@@ -63,9 +57,6 @@ impl Learning {
             }
             // One click can bring many actions, so the next frame judges them together.
             (open.judged_until, open.has_acted) = (None, true);
-            if recording.playback.has_target() {
-                recording.play(None);
-            }
             recording.look(Some(at));
             return true;
         };
@@ -131,8 +122,7 @@ impl Learning {
         let from = recording.shown().1;
         open.unseen_goal = solved_at.filter(|_| !was_solved || open.unseen_goal.is_some());
         let Some(at) = solved_at else {
-            // While the learner lets time run, the consequences come by themselves.
-            if has_acted && !recording.is_playing() {
+            if has_acted {
                 self.cues.play(recording, CueKind::Preview, from, end);
             }
             return;

@@ -1,4 +1,4 @@
-//! Plays a part of a lesson's run, or hands it to the page, which plays it with its story at a reader's pace.
+//! Hands a part of a lesson's run to the page's player.
 
 use page_protocol::{Cue, CueKind, LearnReport};
 use raft_core::Instant;
@@ -11,9 +11,10 @@ use crate::run::GOES_ON;
 #[derive(Default)]
 pub(super) struct Cues {
     number: u32,
-    /// The last cue, with the last instant of its part.
-    last: Option<(Cue, Instant)>,
-    is_sent: bool,
+    /// The cue that is not sent yet.
+    last: Option<Cue>,
+    /// Whether steps jump to their end, because a person prefers reduced motion.
+    pub(super) jumps: bool,
 }
 
 impl Cues {
@@ -27,32 +28,25 @@ impl Cues {
         self.last = None;
     }
 
-    /// Plays the shown run between two instants, or prepares a cue for that.
+    /// Prepares a cue for the shown run between two instants. Shows its end at once if there is nothing to play.
     pub(super) fn play(&mut self, recording: &mut Recording, kind: CueKind, from: Instant, until: Instant) {
-        let number = self.number;
-        (self.last, self.is_sent) = (Some((Cue { number, from, kind }, until)), false);
-        if recording.sends_stories() && !recording.playback.jumps {
-            recording.play(None);
-            recording.look(Some(from));
-        } else {
-            self.play_last(recording);
+        recording.look(Some(from));
+        let route = recording.route(kind, until);
+        if self.jumps || (route.stops.is_empty() && !recording.sends_stories()) {
+            self.last = None;
+            return recording.look(Some(if kind == CueKind::Preview { from } else { until }));
         }
-    }
-
-    /// Plays the part of the last cue without the page.
-    pub(super) fn play_last(&mut self, recording: &mut Recording) {
-        let Some((cue, until)) = self.last.take() else { return };
-        match cue.kind {
-            CueKind::Beginning | CueKind::Sequel => recording.play_between(cue.from, until),
-            CueKind::Preview => recording.preview_changes(until),
-            CueKind::Solution => recording.play_changes(until),
-        }
+        recording.view.on_route = (!route.stops.is_empty()).then_some(route.from);
+        self.last = Some(Cue {
+            number: self.number,
+            kind,
+            route,
+        });
     }
 
     /// Sends the last cue as soon as the page has the story.
     pub(super) fn send(&mut self, recording: &mut Recording) {
-        if let Some((cue, _)) = self.last.filter(|_| !self.is_sent && !recording.is_telling()) {
-            self.is_sent = true;
+        if let Some(cue) = self.last.take_if(|_| !recording.is_telling()) {
             report(recording, LearnReport::Cue(cue));
         }
     }

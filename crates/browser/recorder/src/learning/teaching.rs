@@ -98,7 +98,6 @@ impl Learning {
         self.leave_lesson_in_place(recording);
         // The editor appears only after the lesson has gone.
         self.send_lesson(recording);
-        recording.play(None);
         if !has_anchors(recording, recording.run_shown(), others) {
             return self.tell_editor(recording, TeachReport::Refused(OTHER_RUN.to_owned()));
         }

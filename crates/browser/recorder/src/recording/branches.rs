@@ -5,8 +5,8 @@
 
 use node::protocol::{MessageAction, ToNode};
 use page_protocol::{FromRecorder, LIVE, RunId};
-use raft_core::{Instant, NodeId};
-use story::journal::Author;
+use raft_core::Instant;
+use story::journal::{Act, Author, Entry, Record};
 use timeline::{FlightEnd, Subject};
 use trace::UserAction;
 
@@ -23,15 +23,14 @@ pub(crate) trait ActionFilter {
 }
 
 impl Recording {
-    /// Acts on a node: on its Worker if the present is shown, else in a branch.
-    pub(crate) fn act_on_node(&mut self, node: NodeId, live: ToNode, act: UserAction, filter: &mut dyn ActionFilter) {
-        if self.view.run == LIVE && self.view.at.is_none() {
-            self.out.push(FromRecorder::Tell(node, live));
-            self.record_manual_fault(&act);
-            self.view.panel_is_stale = true;
-        } else {
-            self.watch_for_violation(filter, |recording, filter| recording.act(&act, filter));
+    /// Adds an entry to the journal of the live run. A timer that a person has fired also gets a mark on the timeline.
+    pub(crate) fn add_live_entry(&mut self, entry: Entry) {
+        if let Record::Action(action) = &entry.1
+            && let [Act::FireTimer(node)] = action.acts[..]
+        {
+            self.record_manual_fault(entry.0, &UserAction::FireTimer(node));
         }
+        self.live_mut().add_entry(entry);
     }
 
     /// Acts on the selected message, and explains its new fate.
@@ -44,7 +43,14 @@ impl Recording {
             );
         }
         let act = UserAction::AlterMessage { to, message, action };
-        self.act_on_node(to, ToNode::AlterMessage { message, action }, act, filter);
+        if self.view.run == LIVE && self.view.at.is_none() {
+            self.out
+                .push(FromRecorder::Tell(to, ToNode::AlterMessage { message, action }));
+            self.record_manual_fault(self.now, &act);
+            self.view.panel_is_stale = true;
+        } else {
+            self.watch_for_violation(filter, |recording, filter| recording.act(&act, filter));
+        }
         let Some(Subject::Flight(chosen)) = self.timeline.scene.chosen else {
             return;
         };
@@ -63,8 +69,8 @@ impl Recording {
     }
 
     /// Records an action on the live cluster as a fault. A held message is a fault until it is released; all others end at once.
-    fn record_manual_fault(&mut self, act: &UserAction) {
-        let (at, text) = (self.now, act.to_string());
+    fn record_manual_fault(&mut self, at: Instant, act: &UserAction) {
+        let text = act.to_string();
         let (key, lasts) = match act {
             UserAction::AlterMessage { message, action, .. } => {
                 (format!("{message:?}"), *action == MessageAction::Hold)
@@ -108,7 +114,6 @@ impl Recording {
         run.act_as(Author::Person, act);
         run.extend(at + GOES_ON);
         (self.view.run, self.view.at) = (id, Some(at));
-        self.keep_playing();
         self.view.is_stale = true;
     }
 

@@ -28,6 +28,10 @@ pub(crate) struct View {
     pub(crate) run: RunId,
     /// The shown instant; `None` for the end of the run.
     pub(crate) at: Option<Instant>,
+    /// The last position that was shown as a part of a route.
+    pub(crate) on_route: Option<page_protocol::Position>,
+    /// The answer to the player's last move, until it is sent.
+    pub(super) advanced: Option<FromRecorder>,
     /// The run that the shown one is compared with.
     pub(crate) compared: Option<RunId>,
     /// The selected message and its receiver.

@@ -176,7 +176,7 @@ impl Run {
             };
             match told {
                 Some(Act::Call(_)) if mark.author == Author::Page => caller = Caller::Untold,
-                Some(Act::Call(_)) if calls.is_crowd(at, mark.author) => caller = Caller::Load,
+                Some(Act::Call(_)) if calls.recent.is_load(at, mark.author) => caller = Caller::Load,
                 Some(told) => entries.push((at, Record::Action(action_of(act, told, mark)))),
                 None => {}
             }

@@ -1,4 +1,4 @@
-//! Lessons and challenges as the page gets them, and playing the past.
+//! Lessons and challenges as the page gets them.
 
 use lessons::{Lesson, Simulation, Stage};
 use node::protocol::MessageSummary;
@@ -6,7 +6,7 @@ use page_protocol::{
     Bookmark, FromRecorder, Gesture, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, NO_ANSWER, Request,
     Shown, ToRecorder, ViewRequest,
 };
-use raft_core::{Instant, LogIndex, NodeId, Role};
+use raft_core::{Instant, LogIndex, NodeId};
 use test_kit::page::{Page, notices, shown};
 use timeline::Svg;
 use trace::UserAction;
@@ -38,19 +38,6 @@ impl Learner {
         self.page.receive(message);
         let said = self.page.frame();
         self.takes(said);
-    }
-
-    /// Lets the page play until it stops. Returns what it shows, every 50 wall milliseconds, and whether it says “solved”.
-    fn watches(&mut self) -> Vec<(Shown, bool)> {
-        let mut frames = Vec::new();
-        while self.page.recording.is_playing() {
-            assert!(frames.len() < 400, "it plays for more than 20 s");
-            let said = self.page.frame_at(51.0 + 50.0 * frames.len() as f64);
-            self.takes(said);
-            let task = self.view.task.as_ref().unwrap();
-            frames.push((self.shown().clone(), task.reached as usize == task.goals.len()));
-        }
-        frames
     }
 
     fn takes(&mut self, said: Vec<FromRecorder>) {
@@ -272,76 +259,6 @@ fn a_wrong_file_is_refused_with_its_line_and_the_open_lesson_stays() {
     learner.wants(LearnRequest::Open(dead, Bookmark::default()));
     assert!(learner.notices[0].contains("line 3"), "{:?}", learner.notices);
     assert_eq!(learner.view, before);
-}
-
-#[test]
-fn playing_continues_a_situation_until_a_person_looks_elsewhere() {
-    let mut learner = Learner::open(file("split-vote"), Bookmark::default());
-    let from = learner.shown().at;
-    learner.sends(ToRecorder::Do(Request::Play(Some(1.0))));
-    assert_eq!(shown(&learner.page.frame_at(401.0)).unwrap().at.since(from).0, 400_000);
-    assert!(learner.page.recording.is_playing());
-    learner.looks_at(from);
-    assert!(!learner.page.recording.is_playing());
-}
-
-#[test]
-fn a_solved_challenge_shows_the_entry_for_a_while_before_it_is_erased() {
-    let erase = file("erase-an-entry");
-    let lesson = Lesson::read(&erase.text, None).unwrap();
-    let (actions, _) = lessons::model_solution(&lesson, &lesson.steps[0], lesson.setup.seed).unwrap();
-    let mut learner = Learner::open(erase, Bookmark::default());
-    learner.wants(LearnRequest::ReduceMotion(false));
-    for (_, action) in &actions {
-        learner.sends(ToRecorder::Act(action.clone()));
-    }
-    let frames = learner.watches();
-    let has_push = |shown: &Shown| {
-        let mut entries = shown.nodes.iter().flat_map(|node| &node.log.entries);
-        // The client sends its push again, to the next leader.
-        entries.any(|entry| entry.term.0 == 1 && entry.to_string().contains("push 1 42"))
-    };
-    let with_role = |role| {
-        let is_seen = |shown: &Shown| {
-            shown
-                .nodes
-                .iter()
-                .flat_map(|node| &node.status)
-                .any(|it| it.role == role)
-        };
-        frames.iter().filter(|(shown, _)| is_seen(shown)).count()
-    };
-    assert!(frames.iter().filter(|(shown, _)| has_push(shown)).count() >= 30);
-    assert!(with_role(Role::Candidate) >= 10, "{}", with_role(Role::Candidate));
-    assert!(frames.iter().all(|(shown, is_solved)| !(has_push(shown) && *is_solved)));
-    assert!(frames.last().is_some_and(|(_, is_solved)| *is_solved));
-}
-
-#[test]
-fn a_challenge_plays_what_an_action_caused_and_returns_to_its_instant() {
-    let mut learner = Learner::open(file("make-it-unavailable"), Bookmark::default());
-    learner.wants(LearnRequest::ReduceMotion(false));
-    let leader = |shown: &Shown| {
-        let mut running = shown.nodes.iter().filter(|node| node.runs);
-        running
-            .find(|node| node.status.as_ref().unwrap().role == Role::Leader)
-            .map(|node| node.id.0)
-    };
-    let (at, first) = (learner.shown().at, leader(learner.shown()).unwrap());
-    learner.crashes(first);
-    let frames = learner.watches();
-    assert!(
-        frames.iter().any(|(shown, _)| leader(shown).is_some()),
-        "the election is shown"
-    );
-    assert_eq!((learner.shown().at, leader(learner.shown())), (at, None));
-
-    learner.crashes(first % 5 + 1);
-    let said = learner.page.frame_at(301.0);
-    learner.takes(said);
-    assert!(learner.shown().at > at);
-    learner.crashes((first + 1) % 5 + 1);
-    assert!(learner.view.bookmark.attempt.iter().all(|(acted, _)| *acted == at));
 }
 
 #[test]

@@ -87,7 +87,7 @@ impl Gesture {
         (title, heading)
     }
 
-    /// Returns the title, and the heading for a person who has made the gesture.
+    /// Returns the title and the heading for a person's gesture, such as "Node 3 crashes" and "You crashed the leader".
     fn own_names(&self, cluster: &Cluster) -> (String, String) {
         let leader = cluster.leader().map(|leader| leader.id);
         let own = |title: &str, heading: &str| (title.to_owned(), heading.to_owned());

@@ -1,4 +1,4 @@
-//! One action on a run: who did it, and what it consists of.
+//! An action in a journal, with its author and its parts.
 
 use ftqueue::{Label, Operation, QueueId, Write};
 use node::protocol::{AdminRequest, MessageAction, MessageId};

@@ -47,11 +47,13 @@ impl App {
         } else {
             None
         };
-        let beside = (caller != Caller::Script && self.shows_you()).then(|| self.your_node());
+        let is_person = caller != Caller::Script;
+        let author = if is_person { Author::Person } else { Author::Script };
+        let beside = (is_person && self.shows_you()).then(|| self.your_node());
         let action_of = |operation: &Operation| Action {
             beside,
             label,
-            ..Action::new(ActionId(0), Author::Person, Act::Call(operation.clone()))
+            ..Action::new(ActionId(0), author, Act::Call(operation.clone()))
         };
         match command_line::parse(&line) {
             Ok(operation) if self.shows_past() => {
@@ -73,15 +75,19 @@ impl App {
                 ));
             }
             Ok(operation) => {
-                let told = (caller != Caller::Script).then(|| ToldCall {
+                let told = (is_person || self.admits_script_call()).then(|| ToldCall {
+                    author,
                     id: self.note_action(action_of(&operation)),
                     beside,
                     label,
-                    keeps_order: caller != Caller::Person,
+                    keeps_order: matches!(caller, Caller::Button(_)),
                 });
                 self.leave_cut();
                 self.send_operation(operation, told, move |returned| {
                     let (app, mut outcome) = (super::app(), outcome_of(&returned));
+                    if told.is_none() {
+                        app.count_load(&returned.done);
+                    }
                     if let Err(Failure::Queue(error)) = &returned.done.result {
                         outcome.text = app.explain(&returned.done.operation, error).unwrap_or(outcome.text);
                     }
@@ -89,7 +95,7 @@ impl App {
                         (operation, Ok(_)) if label.is_some() => {
                             app.results.borrow_mut().amend(number, &operation.to_string())
                         }
-                        (Operation::Read(_), Ok(Answer::Qid(qid))) if told.is_some() => {
+                        (Operation::Read(_), Ok(Answer::Qid(qid))) if is_person => {
                             app.choose_queue(QueueName::Id(*qid))
                         }
                         _ => {}

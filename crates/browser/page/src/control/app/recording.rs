@@ -21,6 +21,7 @@ use crate::control::learn::learning;
 use crate::control::nodes::previous_page;
 use crate::state::inspector::selection::Selection;
 use crate::state::notices::Notice;
+use crate::state::stage::player::Command;
 
 /// How long the events of clients are collected before they are sent, in wall milliseconds.
 const COLLECTED_MS: i32 = 20;
@@ -193,8 +194,9 @@ impl App {
                     learning::learning().shows_gallery.set(false);
                 }
                 self.show(past);
-                self.return_from_preview();
             }
+            FromRecorder::Advanced { from, to } => self.player().note_advance(from, to),
+            FromRecorder::Route(route) => self.command(Command::Follow(route)),
             FromRecorder::Story(bytes) => self.receive_story(&bytes),
             FromRecorder::Learn(report) => self.handle_learn_report(report),
             FromRecorder::Teach(report) => self.handle_teach_report(report),
@@ -231,12 +233,8 @@ impl App {
                 self.show_notice(Notice::with_reload(text));
             }
             FromRecorder::Tell(node, message) => {
-                match message {
-                    ToNode::FireTimer => self.note_act(Author::Person, Act::FireTimer(node)),
-                    ToNode::AlterMessage { message, action } => {
-                        self.note_act(Author::Person, Act::Message(message, node, action))
-                    }
-                    _ => {}
+                if let ToNode::AlterMessage { message, action } = message {
+                    self.note_act(Author::Person, Act::Message(message, node, action));
                 }
                 self.fleet.borrow().send(node, message);
             }
@@ -327,7 +325,7 @@ impl App {
 
     /// Sends a message that makes the recorder show another run.
     pub(crate) fn open_run(&self, message: &ToRecorder) {
-        self.end_replay();
+        self.player().stop();
         self.send_to_recorder(message);
     }
 
@@ -340,6 +338,7 @@ impl App {
     /// Stops the recorder for good, for this reason.
     fn stop_recorder(&self, why: &'static str) {
         self.recorder.borrow_mut().stop(why);
+        self.player().stop();
         self.show(None);
         self.handle_learn_report(LearnReport::Lesson(None));
         self.finish_interrupted_rollback();

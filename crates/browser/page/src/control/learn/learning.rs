@@ -34,8 +34,6 @@ pub(crate) struct Learning {
     /// Whether a lesson was asked for, and has neither arrived nor failed.
     pub(crate) is_opening: ArcRwSignal<bool>,
     pub(crate) shows_gallery: ArcRwSignal<bool>,
-    /// Whether the shown past instant moves forward by itself.
-    pub(crate) is_playing: ArcRwSignal<bool>,
 }
 
 thread_local! {
@@ -57,7 +55,6 @@ pub(crate) fn receive(report: LearnReport) {
         cards,
         lesson,
         is_opening,
-        is_playing,
         ..
     } = learning();
     match report {
@@ -80,7 +77,6 @@ pub(crate) fn receive(report: LearnReport) {
             }
             lesson.set(view.map(|view| *view));
         }
-        LearnReport::Playing(plays) => is_playing.set(plays),
         LearnReport::Cue(_) => {}
     }
 }

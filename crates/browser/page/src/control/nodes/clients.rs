@@ -10,7 +10,7 @@ use ftqueue::{Label, Operation, QueueError, Sequence, SessionId, Write};
 use node::client::{Client, Failure, OperationResult};
 use node::protocol::{Reply, Request, RequestId};
 use raft_core::{Duration, Instant, NodeId, Term};
-use story::journal::{ActionId, Record};
+use story::journal::{ActionId, Author, Record};
 use trace::ClientEvent;
 
 use crate::control::browser;
@@ -37,15 +37,16 @@ pub(crate) struct Clients {
     returned_wall_ms: f64,
     /// What clients did since the last report to the recorder.
     events: Vec<(Instant, u16, ClientEvent)>,
-    /// The same for the journal.
+    /// The new records for the journal.
     records: Vec<Record>,
 }
 
-/// What the call of a person has beside its operation.
+/// What a call with an action in the journal has beside its operation.
 #[derive(Clone, Copy)]
 pub(crate) struct ToldCall {
     /// Its action in the journal.
     pub(crate) id: ActionId,
+    pub(crate) author: Author,
     /// The call reaches only the side of this node.
     pub(crate) beside: Option<NodeId>,
     /// The label of its queue, until the id is known. The client first creates the queue, and the answer is the id.
@@ -131,7 +132,7 @@ pub(crate) struct Work {
     pub(crate) answers: Vec<(Answer, SubmitResult)>,
     /// What clients did, for the recorder.
     pub(crate) events: Vec<(Instant, u16, ClientEvent)>,
-    /// What has become of the calls of a person, for the journal.
+    /// The new records for the journal.
     pub(crate) records: Vec<Record>,
 }
 
@@ -167,14 +168,15 @@ impl Clients {
             .chain(self.slots.iter().filter_map(|slot| slot.job.as_ref()))
     }
 
-    /// Reports whether a call of a person has no result yet.
+    /// Reports whether a call in the journal has no result yet.
     pub(crate) fn has_told_call(&self) -> bool {
         self.jobs().any(|job| job.told.is_some())
     }
 
     /// Reports whether a call of a script or of the load has none.
-    pub(crate) fn has_untold_call(&self) -> bool {
-        self.jobs().any(|job| job.told.is_none())
+    pub(crate) fn has_call_of_others(&self) -> bool {
+        self.jobs()
+            .any(|job| job.told.is_none_or(|told| told.author != Author::Person))
     }
 
     /// Reports whether no operation is waiting or in progress.

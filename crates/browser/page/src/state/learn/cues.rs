@@ -16,7 +16,8 @@ pub enum Start {
 }
 
 /// Returns where the replay of a cue begins, or `None` if the story has no episode for it.
-pub fn start(story: &Story, Cue { from, kind, .. }: Cue) -> Option<Start> {
+pub fn start(story: &Story, cue: &Cue) -> Option<Start> {
+    let (from, kind) = (cue.route.from.1, cue.kind);
     let all = story.episodes();
     let mut beginning = all.iter().filter(|episode| episode.began == from);
     let (first, is_step) = match kind {

@@ -5,7 +5,7 @@
 
 use node::protocol::Report;
 use raft_core::{Duration, Instant, NodeId};
-use story::journal::{Act, Action, ActionId, Author, Entry, Journal, Record, Setup};
+use story::journal::{Act, Action, ActionId, Author, Entry, Journal, LoadSum, RecentCalls, Record, Setup, just_before};
 use story::{NodeNews, Teller};
 
 /// From this lag on, the story wants a roll call even if no sentence waits. A paused node reports nothing by itself.
@@ -37,6 +37,9 @@ pub struct LiveStory {
     pub journal: Journal,
     /// The story and the lanes.
     pub teller: Teller,
+    /// The calls of the load that the journal does not have yet.
+    pub load: LoadSum,
+    recent_calls: RecentCalls,
     /// Whether the nodes are servers. They answer no roll call, so the story takes their reports as they come.
     has_servers: bool,
     running: Vec<Heard>,
@@ -109,7 +112,7 @@ impl LiveStory {
             Input::Resumed(is_recovery) => {
                 self.journal.roll_back(now);
                 self.teller.roll_back(now);
-                (self.gesture, self.setup, self.running) = Default::default();
+                (self.gesture, self.setup, self.running, self.load, self.recent_calls) = Default::default();
                 self.take(
                     now,
                     if is_recovery {
@@ -134,6 +137,7 @@ impl LiveStory {
                 *at
             }
             None => {
+                self.write_load(just_before(now));
                 self.last_id.0 += 1;
                 action.id = self.last_id;
                 self.gesture = Some((now, action.clone()));
@@ -150,6 +154,21 @@ impl LiveStory {
         let id = action.id;
         self.write(at, Record::Action(action));
         id
+    }
+
+    /// Counts the call of a script, and reports whether it is an action of its own. One that would cut a person's episode short counts as load.
+    pub fn admits_script_call(&mut self, now: Instant) -> bool {
+        let last = self.journal.actions(Instant::NEVER).next_back();
+        let interrupts = self.teller.story.is_open() && last.is_some_and(|(_, action)| action.author == Author::Person);
+        !self.recent_calls.is_load(now, Author::Script) && !interrupts
+    }
+
+    /// Writes the sum of the load between two episodes. A single call waits for the next sum.
+    fn write_load(&mut self, at: Instant) {
+        if self.load.count > 1 && !self.teller.story.is_open() {
+            let record = self.load.take();
+            self.write(at, record);
+        }
     }
 
     /// Reports whether an act would join the last action.
@@ -194,6 +213,9 @@ impl LiveStory {
 
     /// Tells the instants of which nothing is missing. Reports whether the story has changed.
     pub fn tell(&mut self, now: Instant) -> bool {
+        if self.load.is_due(now) {
+            self.write_load(now);
+        }
         self.teller
             .tell_before(self.complete_before(now).max(Instant(now.0.saturating_sub(LAG_MAX.0))))
     }
@@ -214,5 +236,36 @@ impl LiveStory {
         let complete = self.complete_before(now);
         let is_needed = self.teller.awaited().is_some_and(|at| at < now) || now.since(complete) > LAG_ASKED;
         (is_needed && complete < now).then_some(complete + Duration(1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_script_has_three_actions_a_second_and_the_rest_of_its_calls_are_summed_up() {
+        let (mut live, mut admitted) = (LiveStory::new(1, false), 0);
+        for now in (0..12_000).map(|ms| Instant(ms * 1_000)) {
+            if live.admits_script_call(now) {
+                admitted += 1;
+            } else {
+                live.load.add(now, false);
+            }
+            live.tell(now);
+        }
+        live.take(Instant(12_000_000), Input::Act(Author::Person, Act::Crash(NodeId(1))));
+        let counts = live.journal.entries().iter().map(|(_, record)| match record {
+            Record::Load(count, 0) => Some(*count),
+            _ => None,
+        });
+        assert_eq!(
+            (admitted, Vec::from_iter(counts)),
+            (3, vec![Some(5_001), Some(5_001), Some(1_995), None])
+        );
+        assert!(
+            !live.admits_script_call(Instant(20_000_000)),
+            "the episode of the crash is open"
+        );
     }
 }

@@ -1,24 +1,27 @@
-//! The player: slows the real cluster after a person's action, and replays episodes from the recording.
+//! The player: slows the real cluster after a person's action, and plays the past, lessons and what-ifs. A [`Command`] moves its playhead.
 //!
 //! A [`Pacer`] sets the speed of each, and a [`Reader`] holds time at each sentence. In the present they set the clock of
 //! all nodes, so a click acts on what a person sees.
 //!
 //! The [`Player`] knows the page only as its [`Surroundings`], so a native test runs the same code as the browser.
 
+mod comparison;
+mod glide;
+mod lessons;
 mod other_runs;
 mod playhead;
 mod replay;
 mod sentences;
 mod surroundings;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 
 use page_protocol::{Request, ViewRequest};
 use raft_core::Instant;
 use story::{Place, Reader, Tempo};
 
-pub use self::playhead::Command;
 use self::playhead::Playhead;
+pub use self::playhead::{Command, Comparison};
 pub use self::surroundings::Surroundings;
 use crate::state::stage::pace::{Pace, Pacer};
 
@@ -41,7 +44,7 @@ impl<S> Copy for Player<'_, S> {}
 /// The state of a [`Player`].
 #[derive(Default)]
 pub struct Motion {
-    playhead: Cell<Playhead>,
+    playhead: RefCell<Playhead>,
     /// Paces the live cluster. A replay has a pacer and a reader of its own.
     pacer: Cell<Option<Pacer>>,
     /// The pacer's last decision.
@@ -53,7 +56,7 @@ pub struct Motion {
     stops_at_sentence: Cell<bool>,
     /// The first instant of what server processes do at full speed. The page replays it when it has ended.
     unseen_from: Cell<Option<Instant>>,
-    /// Whether the next step of a replay is scheduled.
+    /// Whether the next [`Player::step`] is scheduled.
     is_stepping: Cell<bool>,
     /// Whether the recorder's timeline keeps a person's last action in view.
     is_kept: Cell<bool>,
@@ -273,20 +276,26 @@ impl<'a, S: Surroundings> Player<'a, S> {
         }
     }
 
-    /// Stops the time that is shown, or lets it run. Returns `false` for a past without a story, which the recorder plays.
-    pub fn toggle_time(self) -> bool {
+    fn play_or_pause(self) {
+        if self.is_gliding() {
+            return self.look_at_run(self.page.shown_run(), self.page.shown_at());
+        }
         // The page can still show the present for a moment after a person has chosen a sentence.
         if self.chosen().is_none() && self.toggle_slow_motion_pause() {
-            return true;
+            return;
         }
         if self.is_looking_back() {
             self.replay_from_here();
         } else if self.page.shows_past() {
-            return false;
+            self.glide(None, None);
         } else {
             self.page.set_stopped(!self.page.is_stopped());
         }
-        true
+    }
+
+    /// Reports whether a past instant moves forward by itself.
+    pub fn plays_past(self) -> bool {
+        self.is_gliding() || self.replaying().is_some_and(|replay| !replay.is_paused)
     }
 
     /// Pauses the slow motion or replay that runs, or lets it go on. Returns whether one runs.
@@ -296,7 +305,8 @@ impl<'a, S: Surroundings> Player<'a, S> {
             return false;
         };
         if let Some(mut replay) = self.replaying() {
-            replay.is_paused = !slowed.is_paused;
+            // A learner who pauses a preview takes over at that instant.
+            (replay.is_paused, replay.origin) = (!slowed.is_paused, None);
             if slowed.is_paused {
                 replay.pacer.leave_still(self.page.shown_at());
             }

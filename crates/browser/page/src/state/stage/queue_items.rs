@@ -1,10 +1,10 @@
 //! Which queue the simple layout shows, and which of its items.
 
-use ftqueue::{Label, QueueId};
+use ftqueue::{Label, Operation, QueueId, Write};
 use node::protocol::QueueSummary;
-use raft_core::Role;
+use raft_core::{NodeId, Role};
 use story::cluster::{Cluster, Node};
-use story::journal::QueueName;
+use story::journal::{OpenCall, QueueName};
 
 /// An item of a queue, or the place of those that are left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +32,17 @@ pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueName>, hidden: Label) 
     let queues = queues(cluster);
     let wanted = queues.iter().find(|queue| wanted.is_some_and(|name| name.names(queue)));
     wanted.or_else(|| queues.iter().find(|queue| queue.label != hidden))
+}
+
+/// Returns the label of the wanted queue, if a click beside a node must wait for its creation. A queue that is being created on another
+/// side of a cut does not count.
+pub fn coming_queue(cluster: &Cluster, wanted: Option<QueueName>, beside: NodeId, open: &[OpenCall]) -> Option<Label> {
+    let QueueName::Label(label) = wanted? else { return None };
+    let (side, creation) = (cluster.side_of(beside), Operation::Write(Write::CreateQueue { label }));
+    let is_elsewhere = open
+        .iter()
+        .any(|call| *call.operation == creation && call.action.beside.is_some_and(|id| !side.contains(&id)));
+    (!is_elsewhere && queues(cluster).iter().all(|queue| queue.label != label)).then_some(label)
 }
 
 /// Returns the items of a queue for so many places, at least three. If not all fit, it keeps both ends, because items

@@ -1,5 +1,5 @@
-//! The way to the views that answer questions: *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, and the searches of
-//! all states. The first screen needs none of them, so they arrive after it: see [`crate::views::layout::lazy_views`].
+//! The way to the views that answer questions: *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, the searches of
+//! all states, and the lesson editor. The first screen needs none of them, so they arrive after it: see [`crate::views::layout::lazy_views`].
 //!
 //! Other views reach them only through [`call`] and [`slot`]. A direct call would put their code into the first screen's module.
 
@@ -21,6 +21,7 @@ pub(crate) struct QuestionViews {
     pub(crate) cancel_what_breaks: fn(),
     /// The notices about the shown run: how it was found, or what is altered.
     pub(crate) notices: fn() -> AnyView,
+    pub(crate) editor: fn() -> AnyView,
 }
 
 type Call = Box<dyn FnOnce(QuestionViews)>;

@@ -96,7 +96,7 @@ fn Messages() -> impl IntoView {
     };
     let fire = widgets::on(|event: web_sys::Event| {
         if let Ok(node) = event_target_value(&event).parse() {
-            app().request(Request::FireTimer(NodeId(node)));
+            app().act(trace::UserAction::FireTimer(NodeId(node)));
         }
     });
     view! {

@@ -9,14 +9,14 @@ use super::side::Side;
 use super::splitter::Splitters;
 use crate::control::app::{app, link};
 use crate::control::language::translated;
+use crate::control::learn::teaching::editor;
 use crate::control::{browser, history, script_api};
-use crate::views::asking::{self, AskingHint, WhyButton};
+use crate::views::asking::{self, AskingHint, WhyButton, question_views};
 use crate::views::common::panel_tabs::PanelTabs;
 use crate::views::common::screen::Source;
 use crate::views::common::{canvas, focus};
 use crate::views::keys;
 use crate::views::keys::key_help::KeyHelp;
-use crate::views::learn::editor::LessonEditor;
 use crate::views::learn::gallery::{self, Gallery, LearnButton};
 use crate::views::learn::lesson::LessonPanel;
 use crate::views::logs::Logs;
@@ -81,7 +81,8 @@ pub(crate) fn mount() {
         (".sheet", || view! { <Sheet /> }.into_any()),
         (".places", || view! { <PanelTabs /><LearnButton /> }.into_any()),
         ("main", || {
-            view! { <LessonPanel /><LessonEditor /><Gallery /><Splitters /> }.into_any()
+            editor().resume();
+            view! { <LessonPanel />{question_views::slot(|views| (views.editor)())}<Gallery /><Splitters /> }.into_any()
         }),
         ("#page", || {
             view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><MessageMenu /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /><AskingHint /> }

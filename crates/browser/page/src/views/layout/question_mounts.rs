@@ -8,6 +8,7 @@ use crate::control::what_if::broken_runs;
 use crate::views::asking::question_views::{self, QuestionViews};
 use crate::views::asking::questions;
 use crate::views::given_logs::{self, GivenLogsDialog};
+use crate::views::learn::editor::LessonEditor;
 use crate::views::rules::exhaustive::{self, HowFound};
 use crate::views::share::episode_link::{self, LinkDialog};
 use crate::views::share::picture::{self, PictureDialog};
@@ -37,6 +38,7 @@ pub(crate) fn mount() {
         copy_link: episode_link::open,
         what_breaks: exhaustive::show_what_breaks,
         cancel_what_breaks: broken_runs::cancel,
+        editor: || view! { <LessonEditor /> }.into_any(),
         notices: || view! { <HowFound /><AlteredNotice /> }.into_any(),
     });
 }

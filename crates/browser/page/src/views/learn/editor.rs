@@ -16,7 +16,10 @@ use crate::views::common::widgets::{self, Flag, Item, act, clock, item, list, pr
 /// The editor, while it is open and no lesson is.
 #[component]
 pub(crate) fn LessonEditor() -> impl IntoView {
-    editor().resume();
+    // A quick person can open it before its code has arrived.
+    if editor().is_open.get_untracked() {
+        browser::focus(".editor");
+    }
     list(Box::new(|| {
         let is_shown = editor().is_open.get() && learning().lesson.read().is_none() && !learning().is_opening.get();
         Vec::from_iter(is_shown.then(|| item(String::new(), panel)))

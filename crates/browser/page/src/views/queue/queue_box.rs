@@ -9,7 +9,7 @@ use raft_core::{Duration, Instant, NodeId};
 use story::journal::QueueName;
 use story::{Headline, Suggestion, headline};
 
-use crate::control::app::{App, Caller, app};
+use crate::control::app::{Caller, app};
 use crate::control::browser;
 use crate::control::learn::learning::learning;
 use crate::state::stage::queue_items::{self, ShortCommand, Shown, short_command};
@@ -189,36 +189,21 @@ fn run(command: ShortCommand) {
     let app = app();
     app.leave_replay();
     app.touch();
-    let shown = Source::Page.peek(|screen| screen.queue().map(|queue| (queue.label, queue.qid)));
-    let coming = match (app.your_queue(), command) {
-        (Some(QueueName::Label(label)), _)
-            if shown.is_none_or(|(own, _)| own != label) && !is_created_elsewhere(&app, label) =>
-        {
-            Some(label)
-        }
-        (_, ShortCommand::Push(_)) if shown.is_none() => {
-            use_up(LABEL);
-            Some(LABEL)
-        }
-        _ => None,
-    };
+    let shown = Source::Page.peek(shown_qid);
+    let mut coming = queue_items::coming_queue(
+        &app.shown(),
+        app.your_queue(),
+        app.your_node(),
+        &app.shown_journal().open_calls(app.shown_at()),
+    );
+    if let (None, None, ShortCommand::Push(_)) = (coming, shown, command) {
+        use_up(LABEL);
+        coming = Some(LABEL);
+    }
     // Until the queue exists, the console shows its likely id.
     let next = QueueId(queue_items::source(&app.shown()).map_or(0, |node| node.queues.count) + 1);
-    let qid = shown.filter(|_| coming.is_none()).map_or(next, |(_, qid)| qid);
+    let qid = shown.filter(|_| coming.is_none()).unwrap_or(next);
     app.enter(&command.line(qid), Caller::Button(coming), |_| {});
-}
-
-/// Reports whether the creation of a queue waits on another side of a cut. The queue does not exist here.
-fn is_created_elsewhere(app: &App, label: Label) -> bool {
-    let (side, creation) = (
-        app.shown().side_of(app.your_node()),
-        Operation::Write(Write::CreateQueue { label }),
-    );
-    let journal = app.shown_journal();
-    journal
-        .open_calls(app.shown_at())
-        .iter()
-        .any(|call| *call.operation == creation && call.action.beside.is_some_and(|id| !side.contains(&id)))
 }
 
 /// Calls `then` as soon as a push needs only one entry: the queue exists, and the client has a session. Both take a majority.

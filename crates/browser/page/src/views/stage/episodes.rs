@@ -166,7 +166,6 @@ fn click(x: f64) {
 }
 
 fn replay(episode: u32) {
-    app().end_preview();
     app().command(Command::Replay(episode));
 }
 
@@ -174,7 +173,6 @@ fn replay(episode: u32) {
 fn look_at(x: f64) {
     let app = app();
     let axis = axis(&app);
-    app.end_preview();
     match axis.at(x).filter(|_| x < axis.end() || offered(&app).is_some()) {
         Some((_, at)) => app.command(Command::LookAt(app.shown_run(), at)),
         None => app.command(Command::ShowEnd),

@@ -6,7 +6,6 @@ use story::Tempo;
 
 use crate::control::app::{App, app};
 use crate::control::layout::TEMPOS;
-use crate::control::learn::learning::learning;
 use crate::control::stored_settings;
 use crate::state::stage::player::Command;
 use crate::views::asking::WhyButton;
@@ -19,7 +18,7 @@ const PAUSE: &str = "[data-do=slow-pause]";
 #[component]
 pub(crate) fn Player() -> impl IntoView {
     let is_paused = |app: &App| {
-        let plays = app.shows_past() && app.shows_story() && learning().is_playing.get();
+        let plays = app.shows_past() && app.shows_story() && app.player().is_gliding();
         let stands = (app.signals.stopped.get() || app.shows_past()) && !plays;
         app.slowed().map_or(stands, |slowed| slowed.is_paused)
     };

@@ -37,8 +37,7 @@ fn opening() -> Opening {
 pub(crate) fn open(node: NodeId) {
     let app = app();
     opening().returns.set(!app.shows_past());
-    app.request(Request::Play(None));
-    if app.shown_run() == LIVE || app.slowed().is_some() {
+    if app.shown_run() == LIVE || app.slowed().is_some() || app.player().is_gliding() {
         app.command(Command::LookAt(app.shown_run(), app.shown_at()));
     }
     opening().node.set(Some(node));

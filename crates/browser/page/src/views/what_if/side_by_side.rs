@@ -17,6 +17,7 @@ use crate::control::layout::Layout;
 use crate::control::what_if::episodes::ask;
 use crate::state::inspector::selection::SideTab;
 use crate::state::rules;
+use crate::state::stage::player::{Command, Comparison};
 use crate::views::asking::what_if_button;
 use crate::views::common::dialog;
 use crate::views::common::screen::Slide;
@@ -25,8 +26,7 @@ use crate::views::share::episode_link;
 use crate::views::stage::lit_sentence;
 
 const DIALOG: &str = "side-by-side";
-/// How long the messages of a sentence move, and how long a sentence stays at least. In wall milliseconds.
-const MOTION_MS: f64 = 700.0;
+/// How long a sentence stays at least, in wall milliseconds.
 const STEP_MS_MIN: f64 = 1_200.0;
 
 /// What is played.
@@ -71,24 +71,34 @@ impl Subject {
     }
 }
 
-#[derive(Clone, Copy, Default)]
-struct Player {
+/// What the dialog shows.
+#[derive(Clone, Copy)]
+struct Sides {
     subject: RwSignal<Option<Subject>>,
-    step: RwSignal<usize>,
-    is_playing: RwSignal<bool>,
-    /// When the step began, in wall milliseconds.
-    since_ms: RwSignal<f64>,
-    timer: RwSignal<Option<u32>>,
+    /// The step of the player.
+    step: Memo<usize>,
     /// Fires in each frame.
     frame: Trigger,
 }
 
 thread_local! {
-    static PLAYER: Player = Player::default();
+    static SIDES: Sides = Sides {
+        subject: RwSignal::default(),
+        step: Memo::new(|_| { app().signals.version.track(); comparison().step }),
+        frame: Trigger::default(),
+    };
 }
 
-fn player() -> Player {
-    PLAYER.with(|player| *player)
+fn sides() -> Sides {
+    SIDES.with(|sides| *sides)
+}
+
+fn comparison() -> Comparison {
+    app().player().comparison().unwrap_or_default()
+}
+
+fn command(command: Command) {
+    app().command(command);
 }
 
 /// Returns the question of a change. That about a rule has the rule's title in the page's language.
@@ -111,22 +121,35 @@ pub(crate) async fn open(passage: Passage, change: Change) {
     match ask(&EpisodeRequest::Compare(passage.clone(), change)).await {
         Ok(pair) => {
             let question = question(change).await;
-            player().subject.set(Some(Subject {
-                passage,
-                change,
-                question,
-                pair,
-            }));
+            let (app, subject) = (
+                app(),
+                Subject {
+                    passage,
+                    change,
+                    question,
+                    pair,
+                },
+            );
+            let tempo = if app.is_simple() {
+                app.signals.tempo.get_untracked()
+            } else {
+                Tempo::Reading
+            };
+            app.command(Command::Compare(
+                (0..subject.last_step())
+                    .map(|step| subject.wait_ms(step, tempo))
+                    .collect(),
+            ));
+            sides().subject.set(Some(subject));
             dialog::open(DIALOG);
             // The stages need the styles of this layout, and the dialog covers the whole page.
             Layout::Simple.apply();
-            player().go(0, !browser::prefers_reduced_motion());
         }
         Err(why) => app().notify(why),
     }
 }
 
-impl Player {
+impl Sides {
     fn look<T: Default>(self, look: impl FnOnce(&Subject) -> T) -> T {
         self.subject.read().as_ref().map(look).unwrap_or_default()
     }
@@ -135,57 +158,12 @@ impl Player {
         self.step.get() == self.look(Subject::last_step)
     }
 
-    /// Shows a step. If it `plays`, the next one follows by itself.
-    fn go(self, step: usize, plays: bool) {
-        self.step.set(step.min(untrack(|| self.look(Subject::last_step))));
-        self.since_ms.set(browser::wall_ms());
-        self.set_playing(plays);
-        app().touch();
-    }
-
-    fn set_playing(self, plays: bool) {
-        untrack(|| {
-            self.timer.get().into_iter().for_each(browser::cancel);
-            self.is_playing.set(plays && !self.is_at_end());
-            let tempo = if app().is_simple() {
-                app().signals.tempo.get()
-            } else {
-                Tempo::Reading
-            };
-            let step = self.step.get();
-            // In a hidden tab, nobody reads.
-            let next = move || self.go(step + usize::from(!browser::document().hidden()), true);
-            self.timer.set(
-                self.is_playing
-                    .get()
-                    .then(|| browser::after(self.look(|it| it.wait_ms(step, tempo)) as i32, next)),
-            );
-        });
-    }
-
-    fn toggle(self) {
-        if untrack(|| self.is_at_end()) {
-            self.go(0, true);
-        } else {
-            self.set_playing(!self.is_playing.get_untracked());
-        }
-    }
-
-    fn turn(self, by: isize) {
-        self.go(self.step.get_untracked().saturating_add_signed(by), false);
-    }
-
-    /// Returns how far the messages of this step have moved, from 0 to 1.
-    fn motion(self) -> f64 {
-        ((browser::wall_ms() - self.since_ms.get_untracked()) / MOTION_MS).min(1.0)
-    }
-
+    /// Draws both stages, or closes the dialog if the player has gone elsewhere.
     fn draw(self) {
-        if self.subject.read_untracked().is_some() {
+        if app().player().comparison().is_some() {
             self.frame.notify();
-            if self.motion() < 1.0 {
-                browser::next_frame(|| app().touch());
-            }
+        } else if self.subject.read_untracked().is_some() {
+            dialog::close(DIALOG);
         }
     }
 
@@ -211,13 +189,9 @@ impl Player {
         });
         let moves =
             move || self.look(|it| self.step.get() < it.pair.tracks[side].len()) && !browser::prefers_reduced_motion();
-        Some(stage::stage(
-            slide,
-            on_frame,
-            move || {
-                if moves() { self.motion() } else { 1.0 }
-            },
-        ))
+        Some(stage::stage(slide, on_frame, move || {
+            if moves() { comparison().motion() } else { 1.0 }
+        }))
     }
 
     /// Shows the end of the what-if on the stage, as a branch.
@@ -226,12 +200,14 @@ impl Player {
             return;
         };
         close();
-        app().end_replay();
+        app().player().stop();
         app().report(ask(&EpisodeRequest::Continue(passage, change)).await);
     }
 
     fn copy_link(self) {
-        self.set_playing(false);
+        if comparison().is_playing {
+            command(Command::PlayOrPause);
+        }
         if let Some(Subject {
             passage,
             change,
@@ -272,7 +248,7 @@ impl Player {
 /// Calls `draw` in each frame, as long as the present view exists.
 fn on_frame(draw: Box<dyn Fn()>) {
     Effect::new(move || {
-        player().frame.track();
+        sides().frame.track();
         untrack(&draw);
     });
 }
@@ -317,19 +293,19 @@ fn follow_links() {
 /// The dialog. Mount it before any other use of this module, because its owner keeps the state.
 #[component]
 pub(crate) fn SideBySide() -> impl IntoView {
-    let player = player();
-    app().on_frame(move || player.draw());
+    let sides = sides();
+    app().on_frame(move || sides.draw());
     follow_links();
     let ending = list(Box::new(move || {
         let lines =
-            player.look(|it| Vec::from_iter(it.pair.ending.differences().into_iter().chain(it.pair.ending.common())));
-        let shown = lines.into_iter().filter(|_| player.is_at_end());
+            sides.look(|it| Vec::from_iter(it.pair.ending.differences().into_iter().chain(it.pair.ending.common())));
+        let shown = lines.into_iter().filter(|_| sides.is_at_end());
         shown
             .map(|line| item(line.clone(), move || view! { <span>{line}</span>" " }))
             .collect()
     }));
     let pause_name = text(move |_| {
-        match (player.is_playing.get(), player.is_at_end()) {
+        match (comparison().is_playing, sides.is_at_end()) {
             (true, _) => "Pause",
             (_, true) => "Replay",
             _ => "Go on",
@@ -337,13 +313,16 @@ pub(crate) fn SideBySide() -> impl IntoView {
         .to_owned()
     });
     let key = widgets::on(move |event: KeyboardEvent| match event.key().as_str() {
-        "ArrowLeft" => player.turn(-1),
-        "ArrowRight" => player.turn(1),
+        "ArrowLeft" => command(Command::Previous),
+        "ArrowRight" => command(Command::Next),
         _ => {}
     });
     let closed = widgets::on(move |_: web_sys::Event| {
-        player.set_playing(false);
-        player.subject.set(None);
+        let app = app();
+        if app.player().comparison().is_some() {
+            app.player().stop();
+        }
+        sides.subject.set(None);
         restore_layout();
     });
     let another = act(|| {
@@ -353,19 +332,19 @@ pub(crate) fn SideBySide() -> impl IntoView {
     });
     view! {
         <dialog id=DIALOG aria-label="What if…" on:keydown=key on:cancel=widgets::on(|_: web_sys::Event| restore_layout()) on:close=closed>
-            {player.side(0)}{player.side(1)}
+            {sides.side(0)}{sides.side(1)}
             <p class="pair-ending" role="status">{ending}</p>
             <div class="pair-controls">
-                <button data-do="pair-back" aria-label="Previous sentence" on:click=act(move || player.turn(-1))>"‹"</button>
-                <button data-do="pair-pause" autofocus on:click=act(move || player.toggle())>{pause_name}</button>
-                <button data-do="pair-next" aria-label="Next sentence" on:click=act(move || player.turn(1))>"›"</button>
-                <span>{text(move |_| format!("{} / {}", player.step.get() + 1, player.look(Subject::last_step) + 1))}</span>
-                <button data-do="pair-skip" on:click=act(move || player.go(usize::MAX, false))>"Skip"</button>
+                <button data-do="pair-back" aria-label="Previous sentence" on:click=act(|| command(Command::Previous))>"‹"</button>
+                <button data-do="pair-pause" autofocus on:click=act(|| command(Command::PlayOrPause))>{pause_name}</button>
+                <button data-do="pair-next" aria-label="Next sentence" on:click=act(|| command(Command::Next))>"›"</button>
+                <span>{text(move |_| format!("{} / {}", sides.step.get() + 1, sides.look(Subject::last_step) + 1))}</span>
+                <button data-do="pair-skip" on:click=act(|| command(Command::Skip))>"Skip"</button>
             </div>
             <div class="pair-controls">
                 <button data-do="pair-another" on:click=another>"Another what-if"</button>
-                <button data-do="pair-go-on" title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(player.go_on()))>"Go on here"</button>
-                <button data-do="pair-link" on:click=act(move || player.copy_link())>"Copy link"</button>
+                <button data-do="pair-go-on" title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(sides.go_on()))>"Go on here"</button>
+                <button data-do="pair-link" on:click=act(move || sides.copy_link())>"Copy link"</button>
             </div>
             <button data-do="pair-close" aria-label="Close" on:click=act(close)>"✕"</button>
         </dialog>

@@ -1,7 +1,9 @@
 //! Calls on the two sides of a cut.
 
+use ftqueue::Label;
+use page::state::stage::queue_items::coming_queue;
 use raft_core::{Duration, Instant, NodeId};
-use story::Suggestion;
+use story::{Act, Suggestion};
 
 use super::reading::{last_action, push, with_an_item};
 use super::slow_motion::REST;
@@ -126,5 +128,39 @@ fn after_the_old_leader_has_stepped_down_the_story_says_why_nobody_takes_a_push(
         push_beside(stage, old, 7);
         let why = "You pushed 7 on the small side: No leader here takes “push 7”: 2 of 5 nodes cannot elect one.";
         assert_eq!(told(stage), why, "seed {seed}");
+    });
+}
+
+#[test]
+fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
+    with_an_item(1, |stage, _| {
+        let coming = |stage: &Stage, beside| {
+            let (journal, at) = (&stage.live.journal, Instant::NEVER);
+            coming_queue(&stage.cluster, journal.queue_at(at), beside, &journal.open_calls(at))
+        };
+        for label in [8, 9] {
+            stage.act([Act::Call(format!("create_queue {label}").parse().unwrap())]);
+            assert_eq!(coming(stage, NodeId(1)), Some(Label(label)));
+        }
+        told(stage);
+        assert_eq!(coming(stage, NodeId(1)), None);
+
+        let (old, other) = cut(stage);
+        stage.beside = Some(old);
+        stage.act([Act::Call("create_queue 10".parse().unwrap())]);
+        assert_eq!([old, other].map(|id| coming(stage, id)), [Some(Label(10)), None]);
+    });
+}
+
+#[test]
+fn the_retries_of_the_client_add_no_sentence_and_no_ticket() {
+    with_an_item(3, |stage, _| {
+        let (old, _) = cut(stage);
+        told(stage);
+        push_beside(stage, old, 7);
+        let (first, tries) = (told(stage), stage.client_events.len());
+        assert_eq!(told(stage), first);
+        assert!(stage.client_events.len() > tries);
+        assert_eq!(stage.live.journal.viewpoint(Instant::NEVER).tickets.len(), 1);
     });
 }

@@ -1,6 +1,7 @@
 //! A monkey uses the controls of the stage at random wall times, and the player must never stick.
 //! `MONKEY_SEEDS=0..1000` tries other seeds. With a single seed, the test prints each move.
 
+mod playing;
 mod simulated_page;
 
 use std::collections::BTreeSet;
@@ -340,7 +341,7 @@ impl Monkey<'_> {
         if !was_replaying && was_looking_back {
             self.goal = (!player.shows_other_end()).then(|| self.goal_of_shown_run());
         }
-        assert!(player.toggle_time());
+        player.command(Command::PlayOrPause);
     }
 
     /// Returns how long it can take to play the shown story and the live one from an instant on, in wall milliseconds.

@@ -10,8 +10,10 @@ use page_protocol::{LIVE, RunId, ToRecorder};
 use raft_core::{Duration, Feature, Features, Instant};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
+use story::cluster::Cluster;
 use story::journal::{Author, QueueName, Record};
-use story::requests::{EpisodeRequest, Passage, Still};
+use story::requests::{EpisodeRequest, Offer, Passage, Still};
+use story::what_if::Kind;
 use story::{Act, Episode, Setting, headline};
 use trace::UserAction;
 
@@ -19,7 +21,7 @@ use super::golden::calm;
 use super::slow_motion::REST;
 use super::stage::{Sight, Stage, split};
 use super::{Dice, await_ending, check_texts};
-use crate::sharing::{link, reader, story};
+use crate::sharing::{check_ending, link, reader, story};
 use crate::tab::Tab;
 use crate::told_runs::agrees;
 
@@ -66,11 +68,44 @@ fn click(stage: &mut Stage, dice: &mut Dice) {
         }
         _ => dice.gesture(&stage.cluster).unwrap_or_default(),
     };
+    let is_script = matches!(acts[..], [Act::Call(_)]) && item == 7 && stage.live.admits_script_call(stage.page_now());
+    if is_script {
+        (stage.author, stage.beside) = (Author::Script, None);
+    }
     stage.act(acts);
+    stage.author = Author::Person;
+}
+
+/// Holds the nodes of a screen against those of the simulator.
+fn assert_true(stage: &Stage, cluster: &Cluster, at: Instant) {
+    let truth = &stage.diary.truth;
+    for node in cluster.members_only() {
+        if node.is_up() {
+            let state = truth.at(node.id, at).expect("a node that is drawn as running runs");
+            assert_eq!(
+                (node.role(), node.term(), &node.log[..], &node.queues),
+                (
+                    Some(state.status.role),
+                    state.status.term,
+                    &state.log[..],
+                    &state.queues
+                ),
+                "{} at {at}",
+                node.id
+            );
+        } else {
+            // A crash is drawn from the click on, and the node's clock can be ahead.
+            assert!(
+                truth.during(node.id, at, at + stage.skew).any(|state| state.is_none()),
+                "{} at {at}",
+                node.id
+            );
+        }
+    }
 }
 
 /// Returns what a person sees at each sentence of these episodes.
-fn screens(tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Vec<String> {
+fn screens(stage: &Stage, tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Vec<String> {
     let sentences = || {
         episodes
             .iter()
@@ -92,6 +127,7 @@ fn screens(tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Vec<String> {
                 Vec::from_iter(node.log.iter().map(|entry| entry.term.0)),
             )
         });
+        assert_true(stage, &cluster, told.at);
         let queue = shown_queue(&cluster, still.viewpoint.queue, Label(-1));
         // A node runs only some time after the click that starts it.
         assert!(
@@ -118,8 +154,8 @@ fn assert_same(live: &[String], other: &[String], what: &str) {
     }
 }
 
-/// Checks the visit of a seed, and returns the lengths of its links.
-fn visit(seed: u64) -> Vec<usize> {
+/// Checks the visit of a seed. Returns the lengths of its links, and whether it has found a what-if.
+fn visit(seed: u64) -> (Vec<usize>, bool) {
     let (mut dice, mut scenario) = (Dice(ChaCha8Rng::seed_from_u64(seed)), calm(5, Features::default()));
     (
         scenario.settings.seed,
@@ -177,8 +213,9 @@ fn visit(seed: u64) -> Vec<usize> {
     }
     let saved = story(&mut opened);
     assert_same(
-        &screens(&mut tab, LIVE, &all[..count]),
+        &screens(&stage, &mut tab, LIVE, &all[..count]),
         &screens(
+            &stage,
             &mut opened,
             saved.run,
             &saved.episodes[..count.min(saved.episodes.len())],
@@ -196,29 +233,60 @@ fn visit(seed: u64) -> Vec<usize> {
                 .cloned(),
         );
         assert_same(
-            &screens(&mut tab, LIVE, &covered),
-            &screens(&mut reader, linked.run, &linked.episodes),
+            &screens(&stage, &mut tab, LIVE, &covered),
+            &screens(&stage, &mut reader, linked.run, &linked.episodes),
             &format!("seed {seed}, link {position}"),
         );
         link.fragment.len()
     };
-    (0..count).map(check_link).collect()
+    let lengths = (0..count).map(check_link).collect();
+    let position = 1 + dice.below(count as u64 - 1) as usize;
+    let passage = Passage::of(LIVE, all, (position, position), stage.page_now()).unwrap();
+    let mut kinds = Kind::ALL
+        .into_iter()
+        .cycle()
+        .skip(seed as usize % Kind::ALL.len())
+        .take(3);
+    let found = kinds.find_map(|kind| {
+        decode::<Offer>(&tab.ask(&EpisodeRequest::Offer(passage.clone(), kind)))
+            .unwrap()
+            .found
+    });
+    if let Some((change, ending)) = &found {
+        check_ending(&mut tab, &passage, *change, ending);
+    }
+    (lengths, found.is_some())
 }
 
 #[test]
 fn the_live_run_its_file_and_its_links_show_the_same_screens() {
+    visits(false);
+}
+
+#[test]
+fn they_do_so_with_skewed_clocks() {
+    visits(true);
+}
+
+fn visits(is_skewed: bool) {
     let seeds = std::env::var("VISIT_SEEDS").unwrap_or(sweep::size("0..3", "0..200").to_owned());
     let (first, end) = seeds.split_once("..").unwrap();
-    let (mut lengths, mut failed) = (Vec::new(), Vec::new());
-    for seed in first.parse().unwrap()..end.parse().unwrap() {
+    let (mut lengths, mut what_ifs, mut failed) = (Vec::new(), 0, Vec::new());
+    for seed in (first.parse::<u64>().unwrap()..end.parse().unwrap()).filter(|seed| seed % 2 == u64::from(is_skewed)) {
         match std::panic::catch_unwind(|| visit(seed)) {
-            Ok(own) => lengths.extend(own),
+            Ok((own, has_what_if)) => {
+                lengths.extend(own);
+                what_ifs += usize::from(has_what_if);
+            }
             Err(_) => failed.push(seed),
         }
     }
     assert_eq!(failed, [0; 0], "these seeds fail");
     lengths.sort_unstable();
-    let median = lengths[lengths.len() / 2];
-    println!("{} links, with {median} characters in the median", lengths.len());
-    assert!(median < 2_000);
+    let median = lengths.get(lengths.len() / 2).copied().unwrap_or_default();
+    println!(
+        "{} links, with {median} characters in the median; {what_ifs} what-ifs",
+        lengths.len()
+    );
+    assert!(median < 2_000 && (what_ifs >= 20 || !sweep::is_deep()));
 }

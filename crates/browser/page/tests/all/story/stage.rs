@@ -62,6 +62,8 @@ pub(super) struct Stage<'a> {
     busy: BTreeMap<u16, (CallNumber, Option<ActionId>)>,
     /// The node on whose side the person calls. Without one, calls reach all nodes.
     pub(super) beside: Option<NodeId>,
+    /// The author of the next acts.
+    pub(super) author: Author,
     /// That node for the last call of each client.
     confined: BTreeMap<u16, Option<NodeId>>,
     /// The action of the call that is being submitted.
@@ -103,6 +105,7 @@ impl<'a> Stage<'a> {
             reports: BTreeMap::new(),
             busy: BTreeMap::new(),
             beside: None,
+            author: Author::Person,
             confined: BTreeMap::new(),
             submitting: None,
             rollback: None,
@@ -176,7 +179,7 @@ impl<'a> Stage<'a> {
                 self.page_now(),
                 Action {
                     beside,
-                    ..Action::new(ActionId(0), Author::Person, action.clone())
+                    ..Action::new(ActionId(0), self.author, action.clone())
                 },
             ),
         };

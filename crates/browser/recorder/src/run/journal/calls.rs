@@ -1,17 +1,11 @@
 //! Turns the events of clients into entries of the journal, and sums up the calls of a load.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use ftqueue::Operation;
-use raft_core::{Duration, Instant};
-use story::journal::{ActionId, Author, Entry, Journal, Record};
+use raft_core::Instant;
+use story::journal::{ActionId, Entry, Journal, LoadSum, RecentCalls, Record};
 use trace::ClientEvent;
-
-/// A call belongs to a load if so many others began shortly before it.
-const CROWD: usize = 3;
-const SHORTLY: Duration = Duration::from_millis(1_000);
-/// While the load lasts, its calls are summed up this often.
-const SUM_EVERY: Duration = Duration::from_millis(5_000);
 
 /// Whose call a client has.
 #[derive(Clone, Copy)]
@@ -29,8 +23,7 @@ pub(super) struct Calls {
     line: Vec<(Instant, ActionId, Operation)>,
     /// The caller of each busy client, and the last event of the call.
     busy: BTreeMap<u16, (Caller, Option<ClientEvent>)>,
-    /// When the last calls of scripts began.
-    latest: VecDeque<Instant>,
+    pub(super) recent: RecentCalls,
 }
 
 impl Calls {
@@ -62,28 +55,13 @@ impl Calls {
         Some(self.line.remove(position).1)
     }
 
-    /// Counts a call, and reports whether it belongs to a load. The calls of a lesson follow each other closely, and are no load.
-    pub(super) fn is_crowd(&mut self, at: Instant, author: Author) -> bool {
-        let shortly = match author {
-            Author::Person => return false,
-            Author::Lesson => Duration(0),
-            _ => SHORTLY,
-        };
-        self.latest.push_back(at);
-        self.latest.len() > CROWD
-            && self
-                .latest
-                .pop_front()
-                .is_some_and(|oldest| at.since(oldest) <= shortly)
-    }
-
     /// Returns the entries for the events of all clients. `caller_of` gets each call that a client begins.
     pub(super) fn follow(
         mut self,
         events: impl Iterator<Item = (Instant, u16, ClientEvent)>,
         mut caller_of: impl FnMut(&mut Calls, Instant, u16, &Operation) -> Caller,
     ) -> Vec<Entry> {
-        let (mut entries, mut sums, mut summed_since) = (Vec::new(), Vec::<Entry>::new(), Instant(0));
+        let (mut entries, mut sums, mut sum) = (Vec::new(), Vec::new(), LoadSum::default());
         for (at, client, event) in events {
             match event {
                 ClientEvent::Invoked(operation) => match caller_of(&mut self, at, client, &operation) {
@@ -105,22 +83,17 @@ impl Calls {
                 _ => match self.busy.remove(&client) {
                     Some((Caller::Told(_), _)) => entries.push((at, Record::Client(client, event))),
                     Some((Caller::Load, _)) => {
-                        let failure = u32::from(!matches!(event, ClientEvent::Returned(Ok(_))));
-                        match sums.last_mut() {
-                            Some((last, Record::Load(count, failed)))
-                                if at.since(*last) <= SHORTLY && at.since(summed_since) < SUM_EVERY =>
-                            {
-                                (*last, *count, *failed) = (at, *count + 1, *failed + failure);
-                            }
-                            _ => {
-                                summed_since = at;
-                                sums.push((at, Record::Load(1, failure)));
-                            }
+                        if sum.is_due(at) {
+                            sums.push((sum.last, sum.take()));
                         }
+                        sum.add(at, !matches!(event, ClientEvent::Returned(Ok(_))));
                     }
                     _ => {}
                 },
             }
+        }
+        if sum.count > 0 {
+            sums.push((sum.last, sum.take()));
         }
         entries.append(&mut sums);
         entries

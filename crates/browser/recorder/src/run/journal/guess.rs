@@ -1,6 +1,6 @@
 //! Guesses the journal of a run that has none: a file or a link of an earlier release, a scenario, or the run of servers.
 //!
-//! The inputs of the nodes show what was done, but neither who did it nor which inputs belong to one click.
+//! The inputs of the nodes contain each crash and cut. They name no author, and do not say which cuts belong to one click.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +36,7 @@ impl Run {
         let caller_of =
             |calls: &mut Calls, at, _, operation: &ftqueue::Operation| match calls.take_from_line(at, operation) {
                 Some(id) => Caller::Told(id),
-                None if calls.is_crowd(at, Author::Script) => Caller::Load,
+                None if calls.recent.is_load(at, Author::Script) => Caller::Load,
                 None => {
                     count += 1;
                     let id = ActionId(2 * FIRST_ID + count);

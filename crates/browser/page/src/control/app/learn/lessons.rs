@@ -3,25 +3,19 @@
 use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
-use page_protocol::{Cue, CueKind, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, Request, ToRecorder};
-use raft_core::Instant;
-use story::Tempo;
+use page_protocol::{LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, ToRecorder};
 use trace::UserAction;
 
 use crate::control::app::{App, app};
+use crate::control::browser;
 use crate::control::learn::learning::{self, learning};
-use crate::control::{browser, stored_settings};
-use crate::state::learn::cues::{self, Start};
 use crate::state::learn::task_features::TaskFeatures;
 use crate::state::stage::player::Command;
-use crate::state::stage::player::Player;
 
 thread_local! {
     static TASK_FEATURES: RefCell<TaskFeatures> = RefCell::default();
     /// The number of the cues that are not outdated.
     static CUE_NUMBER: Cell<u32> = const { Cell::new(0) };
-    /// The instant of the action in a challenge whose consequence the page previews.
-    static PREVIEWED: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 
 impl App {
@@ -36,7 +30,7 @@ impl App {
             }
         }
         match report {
-            LearnReport::Cue(cue) if cue.number == CUE_NUMBER.get() => self.play_cue(cue),
+            LearnReport::Cue(cue) if cue.number == CUE_NUMBER.get() => self.command(Command::PlayCue(cue)),
             report => learning::receive(report),
         }
     }
@@ -45,57 +39,28 @@ impl App {
     pub(crate) fn learn(&self, request: LearnRequest) {
         use LearnRequest::{Answer, Close, Go, Open, Restart, RunOn, Undo};
         if matches!(request, Open(..) | Go(_) | Answer(_) | Undo | Restart | RunOn | Close) {
-            self.end_cue();
+            self.player().stop();
+            self.outdate_cues();
         }
         self.send_to_recorder(&ToRecorder::Learn(request));
     }
 
-    /// Ends the part of a lesson that is playing, and outdates those that are on their way.
-    fn end_cue(&self) {
-        self.end_replay();
-        self.end_preview();
+    /// Outdates the cues that are on their way.
+    fn outdate_cues(&self) {
         CUE_NUMBER.set(CUE_NUMBER.get() + 1);
         self.send_to_recorder(&ToRecorder::Learn(LearnRequest::NumberCues(CUE_NUMBER.get())));
     }
 
-    /// Replays the episodes of a cue at the chosen pace. The recorder plays it if there are none, or at full speed.
-    fn play_cue(&self, cue: Cue) {
-        let is_full = self.signals.tempo.get_untracked() == Tempo::Full || stored_settings::address_has("speed");
-        let start = cues::start(&self.shown_story(), cue).filter(|_| !is_full && self.shows_story());
-        match start {
-            Some(Start::Episode(number)) => self.command(Command::Replay(number)),
-            Some(Start::Here) => Player::of(self).replay_from_here(),
-            None => return self.learn(LearnRequest::PlayCue),
-        }
-        PREVIEWED.set((cue.kind == CueKind::Preview).then_some(cue.from));
-    }
-
-    /// Sends an action to the shown challenge, and returns whether there is one. During a preview, the action counts at
-    /// the instant of the last one, unless it is about a message.
+    /// Sends an action to the shown challenge, and returns whether there is one.
     pub(in crate::control::app) fn act_in_challenge(&self, action: &UserAction) -> bool {
         let is_challenge = self.shows_run_of(|view| view.about.kind == LessonKind::Challenge);
         if is_challenge {
-            let plays = self.slowed().is_some_and(|replay| !replay.is_paused);
-            let origin = (PREVIEWED.get()).filter(|_| plays && !matches!(action, UserAction::AlterMessage { .. }));
-            self.end_cue();
-            if origin.is_some() {
-                self.request(Request::LookAt(origin));
-            }
+            self.player()
+                .begin_challenge_action(matches!(action, UserAction::AlterMessage { .. }));
+            self.outdate_cues();
             self.send_to_recorder(&ToRecorder::Act(action.clone()));
         }
         is_challenge
-    }
-
-    /// Shows the instant of the last action in a challenge again, if its preview has reached the end.
-    pub(in crate::control::app) fn return_from_preview(&self) {
-        if PREVIEWED.get().is_some() && self.shows_other_end() {
-            self.request(Request::LookAt(PREVIEWED.take()));
-        }
-    }
-
-    /// Stops the return from the preview of a challenge, because the learner has taken over.
-    pub(crate) fn end_preview(&self) {
-        PREVIEWED.set(None);
     }
 
     /// Reports whether the page shows the run of the open lesson, and the shown step passes a test.
@@ -164,37 +129,24 @@ impl App {
         self.learn(LearnRequest::ReduceMotion(browser::prefers_reduced_motion()));
     }
 
-    /// Stops a step that the recorder plays on the stage. At the end of a lesson's run, lets that go on or plays the step
-    /// again. Returns whether it did any of these.
-    fn toggle_time_of_lesson(&self) -> bool {
-        self.end_preview();
-        let step = (learning().lesson).with_untracked(|view| view.as_ref().map(|view| view.bookmark.step));
-        match step.filter(|_| self.shows_story() && self.shows_run_of(|_| true)) {
-            Some(_) if learning().is_playing.get_untracked() => self.request(Request::Play(None)),
-            Some(_) if self.shows_other_end() && self.can_run_on() => self.learn(LearnRequest::RunOn),
-            Some(step) if self.shows_other_end() => self.learn(LearnRequest::Go(step)),
-            _ => return false,
-        }
-        true
-    }
-
     /// Reports whether time passes at the shown instant: in the live cluster, or because the past is played.
     pub(crate) fn shown_time_runs(&self) -> bool {
-        let (plays, is_stopped) = (learning().is_playing.get(), self.signals.stopped.get());
+        let is_stopped = self.signals.stopped.get();
         if self.shows_past() {
-            plays || self.slowed().is_some_and(|replay| !replay.is_paused)
+            self.player().plays_past()
         } else {
             !is_stopped
         }
     }
 
-    /// Stops the time that is shown, or lets it run.
-    pub(crate) fn toggle_time(self: &std::rc::Rc<Self>) {
-        if !self.toggle_time_of_lesson() && !Player::of(&**self).toggle_time() {
-            let runs = untrack(|| self.shown_time_runs());
-            self.request(Request::Play(
-                (!runs).then(|| self.signals.settings.get_untracked().rate),
-            ));
+    /// Stops the time that is shown, or lets it run. At the end of a lesson's run, lets that go on or plays the step again.
+    pub(crate) fn toggle_time(&self) {
+        let step = (learning().lesson).with_untracked(|view| view.as_ref().map(|view| view.bookmark.step));
+        let is_at_end = self.shows_story() && self.shows_run_of(|_| true) && self.shows_other_end();
+        match step {
+            Some(_) if is_at_end && self.can_run_on() => self.learn(LearnRequest::RunOn),
+            Some(step) if is_at_end => self.learn(LearnRequest::Go(step)),
+            _ => self.command(Command::PlayOrPause),
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::cell::{Cell, Ref, RefCell};
 
 use leptos::prelude::*;
+use node::client::OperationResult;
 use node::codec;
 use page_protocol::ToRecorder;
 use raft_core::Instant;
@@ -96,6 +97,21 @@ impl App {
         id
     }
 
+    /// Reports whether the call that a script makes now is an action of its own. If not, pass its result to [`App::count_load`].
+    pub(in crate::control::app) fn admits_script_call(&self) -> bool {
+        let now = self.now();
+        self.narration.code.get().is_some() && self.narration.live.borrow_mut().admits_script_call(now)
+    }
+
+    /// Counts a call of the load that has ended.
+    pub(crate) fn count_load(&self, done: &OperationResult) {
+        self.narration
+            .live
+            .borrow_mut()
+            .load
+            .add(done.returned, done.result.is_err());
+    }
+
     /// Changes the live story, and sends the new entries to the recorder. The acts of one task of the browser are one gesture.
     fn write_journal<T>(&self, change: impl FnOnce(&mut LiveStory) -> T) -> T {
         let mut live = self.narration.live.borrow_mut();
@@ -147,7 +163,7 @@ impl App {
 
     /// Reports whether a script or the load waits for an operation.
     pub(in crate::control::app) fn do_others_wait(&self) -> bool {
-        self.clients.borrow().has_untold_call()
+        self.clients.borrow().has_call_of_others()
     }
 
     /// Reports whether a person has done anything that the story tells.

@@ -31,8 +31,8 @@ impl App {
         if others.are_wanted.replace(are_wanted) != are_wanted {
             others.told.take();
             self.request(Request::SendStories(are_wanted));
-            if !are_wanted && self.shown_run() != LIVE {
-                self.end_replay();
+            if !are_wanted && self.shown_run() != LIVE && !self.player().is_gliding() {
+                self.player().stop();
             }
             self.story_changed();
         }

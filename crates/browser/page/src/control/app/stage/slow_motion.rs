@@ -42,7 +42,6 @@ forward! {
     fn follow_story();
     fn run_freely();
     fn end_slow_motion();
-    fn end_replay();
     fn leave_replay();
     fn await_run();
     fn note_new_story();
@@ -55,6 +54,11 @@ forward! {
 }
 
 impl App {
+    /// Returns the player.
+    pub(crate) fn player(&self) -> Player<'_, App> {
+        Player::of(self)
+    }
+
     /// Reports whether the ring leaves out messages and timers, because they would only flicker.
     pub(crate) fn is_calm(&self) -> bool {
         if let Some(slowed) = self.slowed() {
@@ -257,6 +261,6 @@ impl Surroundings for App {
     }
 
     fn schedule_step(&self) {
-        browser::next_frame(|| Player::of(&*app()).step_replay());
+        browser::next_frame(|| Player::of(&*app()).step());
     }
 }

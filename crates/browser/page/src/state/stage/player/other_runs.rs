@@ -12,7 +12,7 @@ impl<S: Surroundings> Player<'_, S> {
     pub fn begin_action(self) -> bool {
         self.leave_replay();
         let is_in_branch = self.page.shows_past();
-        if is_in_branch {
+        if is_in_branch && !self.glide_on() {
             self.await_branch();
         }
         is_in_branch
@@ -20,7 +20,7 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Plays the branch that an action at the shown instant is about to start or continue.
     fn await_branch(self) {
-        self.end_replay();
+        self.stop();
         let awaited = Awaited::Action(self.page.shown_at());
         if self.page.shows_story() {
             self.set_playhead(Playhead::Awaiting(awaited, false));
@@ -29,14 +29,14 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Lets the branch of the last action stand at its first sentence, until the person acts again or goes on.
     pub fn hold_branch(self) {
-        if let Playhead::Awaiting(awaited, _) = self.playhead() {
+        if let Some((awaited, _)) = self.awaiting() {
             self.set_playhead(Playhead::Awaiting(awaited, true));
         }
     }
 
     /// Plays the next run that the recorder shows, if the page shows its story.
     pub fn await_run(self) {
-        self.end_replay();
+        self.stop();
         let awaited = Awaited::OtherThan(self.page.shown_run());
         if self.page.is_simple() {
             self.set_playhead(Playhead::Awaiting(awaited, false));
@@ -45,14 +45,14 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Notes that the recorder has sent a story.
     pub fn note_new_story(self) {
-        if let Playhead::Awaiting(Awaited::Action(at), is_held) = self.playhead() {
+        if let Some((Awaited::Action(at), is_held)) = self.awaiting() {
             self.set_playhead(Playhead::Awaiting(Awaited::Branch(at), is_held));
         }
     }
 
     /// Starts to play the awaited run, if it has arrived.
     pub fn play_awaited_run(self) {
-        let (Playhead::Awaiting(awaited, is_held), Some(told)) = (self.playhead(), self.page.other_story()) else {
+        let (Some((awaited, is_held)), Some(told)) = (self.awaiting(), self.page.other_story()) else {
             return;
         };
         let at = self.page.shown_at();
@@ -91,7 +91,7 @@ impl<S: Surroundings> Player<'_, S> {
             .page
             .other_story()
             .is_some_and(|told| self.page.shown_at() >= told.until);
-        is_end && self.replaying().is_none() && self.chosen().is_none()
+        is_end && !self.is_gliding() && self.replaying().is_none() && self.chosen().is_none()
     }
 
     /// Plays the shown run again, from its first episode that the live run does not have.
@@ -105,8 +105,9 @@ impl<S: Surroundings> Player<'_, S> {
         let next = self.page.shown_story().episode(episode + 1).map(|next| next.began);
         match next {
             Some(began) => {
-                let episode = episode + 1;
+                let (episode, origin) = (episode + 1, self.origin());
                 self.replay_rest(Place { episode, told: 0 }, began.max(at));
+                self.set_origin(origin);
             }
             None => self.show_end(),
         }

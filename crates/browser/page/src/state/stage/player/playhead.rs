@@ -1,6 +1,6 @@
 //! Where the player stands, and the commands that move it.
 
-use page_protocol::RunId;
+use page_protocol::{Cue, Position, Route, RunId};
 use raft_core::Instant;
 use story::{Place, Reader};
 
@@ -8,15 +8,19 @@ use super::{Player, Surroundings};
 use crate::state::stage::pace::Pacer;
 
 /// What decides the shown instant. The live cluster has a pace of its own, because it goes on behind each of these.
-#[derive(Clone, Copy, Default)]
+#[derive(Default)]
 pub(super) enum Playhead {
     /// The page shows the present, or an instant that a person has picked on a timeline.
     #[default]
     Free,
     /// It stands at a sentence.
     AtSentence(Chosen),
-    /// It moves through the past, or is paused there.
+    /// It moves through the past sentence by sentence, or is paused there.
     Replaying(Replay),
+    /// It moves through the past by the clock: along a route, or else at the speed that is set.
+    Gliding(Glide, Option<Route>),
+    /// It goes through a what-if beside its run. Each step but the last has its reading time, in wall milliseconds.
+    Comparing(Comparison, Vec<f64>),
     /// It waits for a run from the recorder. That then plays, or stands at its first sentence if the flag is set.
     Awaiting(Awaited, bool),
 }
@@ -48,6 +52,36 @@ pub(super) struct Replay {
     pub(super) is_paused: bool,
     /// Whether it stands in for the slow motion of server processes.
     pub(super) is_unasked: bool,
+    /// The instant to which it returns, if it previews the consequence of an action in a challenge.
+    pub(super) origin: Option<Instant>,
+}
+
+/// A movement by the clock.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Glide {
+    /// Where the recorder stands, if that is known.
+    pub(super) at: Option<Position>,
+    /// The wall time of the last move, in milliseconds.
+    pub(super) moved_wall_ms: f64,
+    /// Whether the recorder has yet to answer that move.
+    pub(super) is_asking: bool,
+    /// The instant to which it returns, as in a [`Replay`].
+    pub(super) origin: Option<Instant>,
+}
+
+/// Where the player stands in a what-if. A step has one sentence on each side, and the last one has the difference.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Comparison {
+    /// The shown step, from 0.
+    pub step: usize,
+    /// The last step.
+    pub last: usize,
+    /// Whether the next step follows by itself.
+    pub is_playing: bool,
+    /// How long the step has been in view, in wall milliseconds.
+    pub shown_ms: f64,
+    /// The wall time of the last frame, in milliseconds.
+    pub(super) frame_wall_ms: f64,
 }
 
 /// A run that is played as soon as it is shown with its story.
@@ -62,8 +96,16 @@ pub(super) enum Awaited {
 }
 
 /// What a person can ask of the player.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Command {
+    /// Stops the time that is shown, or lets it run.
+    PlayOrPause,
+    /// Plays a part of a lesson.
+    PlayCue(Cue),
+    /// Follows a route.
+    Follow(Route),
+    /// Goes through a what-if whose steps have these reading times, in wall milliseconds.
+    Compare(Vec<f64>),
     /// Goes to the previous sentence, if there is one.
     Previous,
     /// Goes to the next sentence. In the present, time runs until there is one.
@@ -85,7 +127,14 @@ pub enum Command {
 impl<S: Surroundings> Player<'_, S> {
     /// Carries out a command.
     pub fn command(self, command: Command) {
+        if self.command_in_comparison(&command) {
+            return;
+        }
         match command {
+            Command::PlayOrPause => self.play_or_pause(),
+            Command::PlayCue(cue) => self.play_cue(cue),
+            Command::Follow(route) => self.glide(Some(route), None),
+            Command::Compare(waits_ms) => self.compare(waits_ms),
             Command::Previous => self
                 .previous_sentence()
                 .into_iter()
@@ -100,23 +149,51 @@ impl<S: Surroundings> Player<'_, S> {
         }
     }
 
-    pub(super) fn playhead(self) -> Playhead {
-        self.motion().playhead.get()
+    /// Moves the playhead before a frame, and asks for the next such call if it goes on moving.
+    pub fn step(self) {
+        self.motion().is_stepping.set(false);
+        self.step_replay();
+        self.step_glide();
+        if self.step_comparison() || self.is_replaying() || self.is_gliding() {
+            self.keep_stepping();
+        }
+    }
+
+    pub(super) fn keep_stepping(self) {
+        if !self.motion().is_stepping.replace(true) {
+            self.page.schedule_step();
+        }
+    }
+
+    /// Sets a playhead that moves by itself.
+    pub(super) fn start(self, playhead: Playhead) {
+        self.set_playhead(playhead);
+        self.page.touch();
+        // Until the next frame, a new story would else stand beside controls that say that it is over.
+        self.page.show_controls();
+        self.keep_stepping();
     }
 
     pub(super) fn set_playhead(self, playhead: Playhead) {
-        self.motion().playhead.set(playhead);
+        self.motion().playhead.replace(playhead);
+    }
+
+    pub(super) fn awaiting(self) -> Option<(Awaited, bool)> {
+        match *self.motion().playhead.borrow() {
+            Playhead::Awaiting(awaited, is_held) => Some((awaited, is_held)),
+            _ => None,
+        }
     }
 
     pub(super) fn replaying(self) -> Option<Replay> {
-        match self.playhead() {
+        match *self.motion().playhead.borrow() {
             Playhead::Replaying(replay) => Some(replay),
             _ => None,
         }
     }
 
     pub(super) fn chosen(self) -> Option<Chosen> {
-        match self.playhead() {
+        match *self.motion().playhead.borrow() {
             Playhead::AtSentence(chosen) => Some(chosen),
             _ => None,
         }

@@ -22,7 +22,7 @@ impl<S: Surroundings> Player<'_, S> {
     }
 
     /// Replays the rest of the episode at the shown instant, or the next episode if that one is over.
-    pub fn replay_from_here(self) {
+    pub(super) fn replay_from_here(self) {
         if self.shows_other_end() {
             return self.replay_other_run();
         }
@@ -74,7 +74,7 @@ impl<S: Surroundings> Player<'_, S> {
         let before = self.page.shown().moment.as_ref().map(|moment| moment.at);
         let run = if is_unasked { LIVE } else { self.page.shown_run() };
         self.look_at_run(run, from);
-        self.set_playhead(Playhead::Replaying(Replay {
+        self.start(Playhead::Replaying(Replay {
             run,
             asked: from,
             before,
@@ -85,17 +85,12 @@ impl<S: Surroundings> Player<'_, S> {
             reader: Reader::new(place),
             is_paused: false,
             is_unasked,
+            origin: None,
         }));
-        self.page.touch();
-        // Until the next frame, a new story would else stand beside controls that say that it is over.
-        self.page.show_controls();
-        if !self.motion().is_stepping.replace(true) {
-            self.page.schedule_step();
-        }
     }
 
     pub(super) fn look_at_run(self, run: RunId, at: Instant) {
-        self.end_replay();
+        self.stop();
         // The recorder may be on its way to another run than the shown one.
         self.page.request(Request::Show(run));
         self.page.request(Request::LookAt(Some(at)));
@@ -104,19 +99,18 @@ impl<S: Surroundings> Player<'_, S> {
     pub(super) fn show_end(self) {
         match self.page.shown_run() {
             LIVE => self.show_present(),
-            run => self.look_at_run(run, self.page.story_end()),
+            run => self.look_at_run(run, self.origin().unwrap_or(self.page.story_end())),
         }
     }
 
     pub(super) fn show_present(self) {
-        self.end_replay();
+        self.stop();
         self.page.request(Request::Show(LIVE));
         self.page.request(Request::LookAt(None));
     }
 
     /// Asks for the next instant of the replay, as soon as the last one is shown.
-    pub fn step_replay(self) {
-        let motion = self.motion();
+    pub(super) fn step_replay(self) {
         let shown = self.page.shown().moment.as_ref().map(|it| (it.run, it.at, it.end));
         if let Some(mut replay) = self.replaying() {
             let has_left_run = replay.run != LIVE && replay.run != self.page.shown_run();
@@ -137,12 +131,8 @@ impl<S: Surroundings> Player<'_, S> {
                 }
             } else if !expects_others && (has_left_run || shown.map(|(_, at, _)| at) != replay.before) {
                 // A person has gone elsewhere.
-                self.end_replay();
+                self.stop();
             }
-        }
-        motion.is_stepping.set(self.replaying().is_some());
-        if motion.is_stepping.get() {
-            self.page.schedule_step();
         }
     }
 
@@ -198,8 +188,8 @@ impl<S: Surroundings> Player<'_, S> {
         self.set_playhead(Playhead::Replaying(*replay));
     }
 
-    /// Ends a replay at the shown instant.
-    pub fn end_replay(self) {
+    /// Leaves the playhead at the shown instant, because something else decides what is shown next.
+    pub fn stop(self) {
         self.set_playhead(Playhead::Free);
         self.page.touch();
     }

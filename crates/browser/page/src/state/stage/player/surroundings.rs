@@ -96,6 +96,6 @@ pub trait Surroundings {
     fn show_controls(&self);
     /// Calls [`follow_story`](super::Player::follow_story) after so many wall milliseconds, in place of a call that is still due.
     fn schedule_tick(&self, ms: f64);
-    /// Calls [`step_replay`](super::Player::step_replay) before the next frame.
+    /// Calls [`step`](super::Player::step) before the next frame.
     fn schedule_step(&self);
 }

@@ -7,8 +7,8 @@ use netem::LinkSettings;
 use node::clock::{Clock, ClockSetting};
 use node::codec;
 use page::state::settings::Settings;
-use page::state::stage::player::{Motion, Player, Surroundings};
-use page_protocol::{FromRecorder, LIVE, Request, RunId, ToRecorder};
+use page::state::stage::player::{Command, Motion, Player, Surroundings};
+use page_protocol::{FromRecorder, LIVE, LearnReport, LessonView, Request, RunId, ToRecorder};
 use raft_core::Instant;
 use recorder::Recorder;
 use story::cluster::Cluster;
@@ -26,13 +26,16 @@ fn arrived<T>(line: &mut Line<T>, wall_ms: f64) -> Option<T> {
     line.pop_front_if(|(due, _)| *due <= wall_ms).map(|(_, it)| it)
 }
 
-/// The simple layout of a page.
+/// A page. It begins in the simple layout.
 pub(super) struct Page<'a> {
     pub(super) tempo: Cell<Tempo>,
     /// How long the next messages to and from the recorder take, in wall milliseconds.
     pub(super) delay_ms: Cell<f64>,
     /// When the page last asked the recorder for a run, an instant or a branch.
     pub(super) asked_wall_ms: Cell<f64>,
+    /// The open lesson.
+    pub(super) lesson: RefCell<LessonView>,
+    is_simple: Cell<bool>,
     has_stills: bool,
     motion: Motion,
     wall_ms: Cell<f64>,
@@ -65,6 +68,8 @@ impl<'a> Page<'a> {
             tempo: Cell::new(Tempo::Reading),
             delay_ms: Cell::default(),
             asked_wall_ms: Cell::default(),
+            lesson: RefCell::default(),
+            is_simple: Cell::new(true),
             has_stills,
             motion: Motion::default(),
             wall_ms: Cell::default(),
@@ -86,6 +91,11 @@ impl<'a> Page<'a> {
         };
         page.request(Request::SendStories(true));
         page
+    }
+
+    pub(super) fn open_workbench(&self) {
+        self.is_simple.set(false);
+        self.request(Request::SendStories(false));
     }
 
     pub(super) fn player(&self) -> Player<'_, Self> {
@@ -138,7 +148,7 @@ impl<'a> Page<'a> {
         self.receive_answers();
         self.run_recorder();
         if self.is_step_due.take() {
-            self.player().step_replay();
+            self.player().step();
         }
         self.player().pace_frame();
     }
@@ -193,6 +203,9 @@ impl<'a> Page<'a> {
                             .replace(told.after(&self.live_story(), &self.stage.borrow().live.teller.lanes));
                         self.player().note_new_story();
                     }
+                    FromRecorder::Advanced { from, to } => self.player().note_advance(from, to),
+                    FromRecorder::Learn(LearnReport::Cue(cue)) => self.player().command(Command::PlayCue(cue)),
+                    FromRecorder::Learn(LearnReport::Lesson(Some(view))) => drop(self.lesson.replace(*view)),
                     FromRecorder::Notice(text) => self.notify(text),
                     _ => {}
                 }
@@ -210,7 +223,7 @@ impl<'a> Page<'a> {
         self.wall_ms() + self.delay_ms.get()
     }
 
-    fn send(&self, message: ToRecorder) {
+    pub(super) fn send(&self, message: ToRecorder) {
         if asks(&message) {
             self.asked_wall_ms.set(self.wall_ms());
         }
@@ -389,11 +402,11 @@ impl Surroundings for Page<'_> {
     }
 
     fn is_simple(&self) -> bool {
-        true
+        self.is_simple.get()
     }
 
     fn shows_story(&self) -> bool {
-        true
+        self.is_simple.get()
     }
 
     fn is_covered(&self) -> bool {

@@ -1,0 +1,78 @@
+//! Goes through the sentences of a what-if and of its run together.
+
+use super::playhead::{Command, Comparison, Playhead};
+use super::{Player, Surroundings};
+
+/// How long the messages of a step move, in wall milliseconds.
+const MOTION_MS: f64 = 700.0;
+/// The most wall milliseconds that count between two frames. A hidden tab has none, and nobody reads there.
+const FRAME_MS_MAX: f64 = 500.0;
+
+impl Comparison {
+    /// Returns how far the messages of the step have moved, from 0 to 1.
+    pub fn motion(&self) -> f64 {
+        (self.shown_ms / MOTION_MS).min(1.0)
+    }
+
+    fn go_to(&mut self, step: usize, plays: bool) {
+        (self.step, self.shown_ms, self.is_playing) = (step.min(self.last), 0.0, plays && step < self.last);
+    }
+}
+
+impl<S: Surroundings> Player<'_, S> {
+    pub(super) fn compare(self, waits_ms: Vec<f64>) {
+        let mut comparison = Comparison {
+            last: waits_ms.len(),
+            frame_wall_ms: self.page.wall_ms(),
+            ..Comparison::default()
+        };
+        comparison.go_to(0, !self.page.prefers_reduced_motion());
+        self.start(Playhead::Comparing(comparison, waits_ms));
+    }
+
+    /// Returns where the player stands in a what-if, if it shows one.
+    pub fn comparison(self) -> Option<Comparison> {
+        match *self.motion().playhead.borrow() {
+            Playhead::Comparing(comparison, _) => Some(comparison),
+            _ => None,
+        }
+    }
+
+    /// Carries out a command that moves within the shown what-if, and reports whether it is one. Any other leaves the what-if.
+    pub(super) fn command_in_comparison(self, command: &Command) -> bool {
+        let mut playhead = self.motion().playhead.borrow_mut();
+        let Playhead::Comparing(shown, _) = &mut *playhead else {
+            return false;
+        };
+        match command {
+            Command::Previous => shown.go_to(shown.step.saturating_sub(1), false),
+            Command::Next => shown.go_to(shown.step + 1, false),
+            Command::Skip => shown.go_to(shown.last, false),
+            Command::PlayOrPause if shown.step == shown.last => shown.go_to(0, true),
+            Command::PlayOrPause => shown.is_playing = !shown.is_playing,
+            _ => return false,
+        }
+        shown.frame_wall_ms = self.page.wall_ms();
+        drop(playhead);
+        self.start(self.motion().playhead.take());
+        true
+    }
+
+    /// Lets the time of one frame pass. Reports whether anything still moves.
+    pub(super) fn step_comparison(self) -> bool {
+        let (wall_ms, mut playhead) = (self.page.wall_ms(), self.motion().playhead.borrow_mut());
+        let Playhead::Comparing(shown, waits_ms) = &mut *playhead else {
+            return false;
+        };
+        let before = (shown.step, shown.motion());
+        shown.shown_ms += (wall_ms - shown.frame_wall_ms).clamp(0.0, FRAME_MS_MAX);
+        shown.frame_wall_ms = wall_ms;
+        if shown.is_playing && shown.shown_ms >= waits_ms[shown.step] {
+            shown.go_to(shown.step + 1, true);
+        }
+        if (shown.step, shown.motion()) != before {
+            self.page.touch();
+        }
+        shown.is_playing || shown.motion() < 1.0
+    }
+}

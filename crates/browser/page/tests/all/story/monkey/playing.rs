@@ -1,0 +1,154 @@
+//! The player in the workbench, in challenges and in a what-if.
+
+use lessons::Lesson;
+use page::state::stage::player::{Command, Surroundings};
+use page_protocol::{LearnRequest, LessonFile, Request, ToRecorder};
+use raft_core::{Features, NodeId, Role};
+use story::{Act, Tempo};
+use trace::UserAction;
+
+use super::simulated_page::Page;
+use crate::story::golden::calm;
+use crate::story::stage::{Sight, Stage};
+
+const FRAME_MS: f64 = 25.0;
+
+fn wait(page: &Page, ms: f64) {
+    (0..(ms / FRAME_MS) as usize).for_each(|_| page.frame(FRAME_MS));
+}
+
+/// Lets the page play until it stops, and returns what `look` finds in each frame.
+fn watch<T>(page: &Page, look: impl Fn() -> T) -> Vec<T> {
+    let mut frames = Vec::new();
+    while frames.len() < 3 || page.player().plays_past() || page.awaits_recorder() {
+        assert!(frames.len() < 800, "it plays for more than 20 s");
+        page.frame(FRAME_MS);
+        frames.push(look());
+    }
+    frames
+}
+
+/// Opens a lesson: in the simple layout at a pace, or else in the workbench.
+fn with_lesson(name: &str, tempo: Option<Tempo>, test: impl FnOnce(&Page, &Lesson)) {
+    let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts/en/lessons")).unwrap();
+    let path = folder
+        .map(|it| it.unwrap().path())
+        .find(|path| path.to_string_lossy().contains(name))
+        .unwrap();
+    let (text, scenario) = (std::fs::read_to_string(path).unwrap(), calm(1, Features::default()));
+    let (lesson, page) = (
+        Lesson::read(&text, None).unwrap(),
+        Page::new(Stage::new(&scenario, Sight::default()), false),
+    );
+    match tempo {
+        Some(tempo) => page.tempo.set(tempo),
+        None => page.open_workbench(),
+    }
+    page.send(ToRecorder::Learn(LearnRequest::Open(
+        LessonFile {
+            text,
+            ..LessonFile::default()
+        },
+        Default::default(),
+    )));
+    assert!(!watch(&page, || page.lesson.borrow().is_elsewhere).contains(&true));
+    test(&page, &lesson);
+}
+
+fn act_in_challenge(page: &Page, action: UserAction) {
+    page.player().begin_challenge_action(false);
+    page.send(ToRecorder::Act(action));
+}
+
+#[test]
+fn play_continues_a_situation_and_its_branch_until_a_person_looks_elsewhere() {
+    for delay_ms in [0.0, 30.0, 70.0] {
+        with_lesson("split-vote", None, |page, _| {
+            page.delay_ms.set(delay_ms);
+            let (run, from) = (page.shown_run(), page.shown_at());
+            page.player().command(Command::PlayOrPause);
+            wait(page, 3_000.0);
+            assert!((2_600.0..=3_000.0).contains(&page.shown_at().since(from).as_millis_f64()));
+            page.act(&|_| vec![Act::Crash(NodeId(2))]);
+            wait(page, 1_000.0);
+            assert!(page.shown_run() != run && page.player().plays_past());
+            // The recorder takes a click on its timeline without the player.
+            page.request(Request::LookAt(Some(from)));
+            wait(page, 500.0);
+            assert_eq!((page.shown_at(), page.player().plays_past()), (from, false));
+        });
+    }
+}
+
+#[test]
+fn a_solved_challenge_shows_the_entry_for_a_while_before_it_is_erased() {
+    with_lesson("erase-an-entry", None, |page, lesson| {
+        let (actions, _) = lessons::model_solution(lesson, &lesson.steps[0], lesson.setup.seed).unwrap();
+        actions
+            .into_iter()
+            .for_each(|(_, action)| act_in_challenge(page, action));
+        let frames = watch(page, || {
+            let (cluster, task) = (page.shown(), page.lesson.borrow().task.clone().unwrap());
+            // The client sends its push again, to the next leader.
+            let has_push = cluster
+                .nodes()
+                .flat_map(|node| &node.log)
+                .any(|entry| entry.term.0 == 1 && entry.to_string().contains("push 1 42"));
+            let has_candidate = cluster.nodes().any(|node| node.role() == Some(Role::Candidate));
+            (has_push, has_candidate, task.reached as usize == task.goals.len())
+        });
+        assert!(frames.iter().filter(|(has_push, ..)| *has_push).count() as f64 * FRAME_MS >= 1_500.0);
+        assert!(frames.iter().filter(|(_, has_candidate, _)| *has_candidate).count() as f64 * FRAME_MS >= 500.0);
+        assert!(frames.iter().all(|(has_push, _, is_solved)| !(*has_push && *is_solved)));
+        assert!(frames.last().is_some_and(|(.., is_solved)| *is_solved));
+    });
+}
+
+#[test]
+fn a_challenge_plays_what_an_action_caused_and_returns_to_its_instant() {
+    for tempo in [None, Some(Tempo::Quick), Some(Tempo::Full)] {
+        with_lesson("make-it-unavailable", tempo, |page, _| {
+            let leader = || page.shown().leader().map(|node| node.id.0);
+            let crash = |id: u8| act_in_challenge(page, UserAction::Crash(NodeId(id)));
+            let (at, first) = (page.shown_at(), leader().unwrap());
+            crash(first);
+            assert!(
+                watch(page, leader).into_iter().flatten().any(|id| id != first),
+                "the election is shown"
+            );
+            assert_eq!((page.shown_at(), leader()), (at, None), "{tempo:?}");
+
+            crash(first % 5 + 1);
+            wait(page, 300.0);
+            assert!(page.shown_at() > at);
+            crash((first + 1) % 5 + 1);
+            wait(page, 100.0);
+            assert_eq!(
+                Vec::from_iter(page.lesson.borrow().bookmark.attempt.iter().map(|(acted, _)| *acted)),
+                [at; 3]
+            );
+        });
+    }
+}
+
+#[test]
+fn the_commands_of_the_player_move_through_a_what_if() {
+    let scenario = calm(1, Features::default());
+    let page = Page::new(Stage::new(&scenario, Sight::default()), false);
+    let after = |command, ms| {
+        page.player().command(command);
+        wait(&page, ms);
+        page.player().comparison().map(|it| (it.step, it.is_playing))
+    };
+    assert_eq!(
+        after(Command::Compare(vec![1_000.0, 2_000.0, 1_000.0]), 2_900.0),
+        Some((1, true))
+    );
+    assert_eq!(after(Command::PlayOrPause, 3_000.0), Some((1, false)));
+    assert_eq!(after(Command::Next, 3_000.0), Some((2, false)));
+    assert_eq!(after(Command::PlayOrPause, 3_000.0), Some((3, false)));
+    assert_eq!(after(Command::PlayOrPause, 100.0), Some((0, true)));
+    assert_eq!(after(Command::Previous, 100.0), Some((0, false)));
+    assert_eq!(after(Command::Skip, 100.0), Some((3, false)));
+    assert_eq!(after(Command::ShowPresent, 100.0), None);
+}
