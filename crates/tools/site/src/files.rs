@@ -26,11 +26,14 @@ pub fn list(folder: &Path) -> Result<Vec<PathBuf>> {
 /// # Errors
 /// One of the two cannot be read or written.
 pub fn copy(from: &Path, to: &Path) -> Result<()> {
-    if let Some(folder) = to.parent() {
-        fs::create_dir_all(folder).with_context(|| format!("{} cannot be created", folder.display()))?;
-    }
+    create_folder_of(to)?;
     fs::copy(from, to).with_context(|| format!("{} cannot be copied to {}", from.display(), to.display()))?;
     Ok(())
+}
+
+fn create_folder_of(file: &Path) -> Result<()> {
+    let Some(folder) = file.parent() else { return Ok(()) };
+    fs::create_dir_all(folder).with_context(|| format!("{} cannot be created", folder.display()))
 }
 
 /// Reads a text file.
@@ -46,6 +49,7 @@ pub fn read(path: &Path) -> Result<String> {
 /// # Errors
 /// It cannot be written.
 pub fn write(path: &Path, text: &str) -> Result<()> {
+    create_folder_of(path)?;
     fs::write(path, text).with_context(|| format!("{} cannot be written", path.display()))
 }
 

@@ -272,6 +272,21 @@ mod tests {
     }
 
     #[test]
+    fn the_files_of_the_page_are_laid_out_in_an_empty_folder_for_each_audience() {
+        let www = Workspace::find().unwrap().root.join("www");
+        for audience in [Audience::Developer, Audience::Visitors] {
+            let folder = Folder::new("whole");
+            lay_out(&www, audience, &folder.0).unwrap();
+            assert!(
+                list(&folder.0)
+                    .unwrap()
+                    .iter()
+                    .any(|path| path.ends_with("texts/de/page.txt"))
+            );
+        }
+    }
+
+    #[test]
     fn glue_loses_what_nobody_reads() {
         let script = "/**\n * Says it.\n */\nexport function a() {\n    // Why.\n    return 'b // c';\n}\n";
         assert_eq!(without_comments(script), "export function a() {\nreturn 'b // c';\n}");
