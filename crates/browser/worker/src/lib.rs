@@ -49,9 +49,12 @@ pub fn start_node() {
     let reports = Rc::new(RefCell::new(Reports::default()));
     let passing = Rc::clone(&reports);
     let host = Host::new(move |batch| {
-        if let Some(batch) = passing.borrow_mut().pass(batch, scope::wall_ms()) {
-            send(&batch);
-        }
+        passing
+            .borrow_mut()
+            .take(batch, scope::wall_ms())
+            .iter()
+            .flatten()
+            .for_each(send);
     });
     listen(host, reports);
     let ready = FromNode::Ready {

@@ -28,8 +28,16 @@ impl Reports {
         self.waiting.take_if(|_| !dozes).map(|(batch, _)| batch)
     }
 
-    /// Takes the node's next messages, and returns those to post now.
-    pub(crate) fn pass(&mut self, mut batch: Batch<FromNode>, wall_ms: f64) -> Option<Batch<FromNode>> {
+    /// Takes the node's next batch, and returns those to post now. An empty one answers a roll call, so it must neither wait nor join others.
+    pub(crate) fn take(&mut self, batch: Batch<FromNode>, wall_ms: f64) -> [Option<Batch<FromNode>>; 2] {
+        if batch.messages.is_empty() {
+            [self.waiting.take().map(|(earlier, _)| earlier), Some(batch)]
+        } else {
+            [self.pass(batch, wall_ms), None]
+        }
+    }
+
+    fn pass(&mut self, mut batch: Batch<FromNode>, wall_ms: f64) -> Option<Batch<FromNode>> {
         let mut can_wait = self.page_dozes;
         for message in &mut batch.messages {
             let FromNode::Report(report) = message else {
@@ -148,6 +156,22 @@ mod tests {
         assert_eq!(reports.pass(answer(100), 100.0), None);
         assert_eq!(reports.pass(answer(150), 150.0), None);
         reports
+    }
+
+    #[test]
+    fn the_answer_to_a_roll_call_leaves_at_once_and_after_the_reports_that_wait() {
+        let mut reports = Reports::default();
+        reports.set_page_dozes(true);
+        reports.pass(answer(0), 0.0);
+        assert!(reports.pass(answer(50), 50.0).is_none());
+        let posted = reports.take(
+            Batch {
+                sent_at: Instant(60_000),
+                messages: Vec::new(),
+            },
+            60.0,
+        );
+        assert_eq!(posted.map(|batch| batch.unwrap().messages.len()), [1, 0]);
     }
 
     #[test]

@@ -212,8 +212,6 @@ impl App {
             (live.teller.awaited(), live.roll_call(now))
         };
         if let Some(since) = roll_call {
-            // A Worker holds its answer back while the page dozes.
-            self.fleet.borrow().set_page_dozes(false);
             self.fleet.borrow().call_roll(since);
         }
         if awaited == Some(now) && self.signals.stopped.get_untracked() && self.live_story().is_open() {
