@@ -14,9 +14,9 @@ const KEY: &str = "page";
 /// The stored number: whether the page was left, whether it showed the past, a cut or a waiting call, and how many unsaved runs it had.
 const LEFT: u32 = 1;
 const PAST: u32 = 2;
-const CUT: u32 = 4;
-const CALL: u32 = 8;
-const RUN: u32 = 16;
+const RUN: u32 = 4;
+const CUT: u32 = 1 << 30;
+const CALL: u32 = 1 << 31;
 
 thread_local! {
     /// The number of this page, once it is stored.
@@ -61,7 +61,7 @@ pub(crate) fn how_it_ended(slot: &ClusterSlot, has_other_cluster: bool) -> Optio
         }
         Some(_) => " The cluster was in memory, so it starts again without its queues. Its recording was lost.",
     };
-    let unsaved = match before / RUN {
+    let unsaved = match (before & !(CUT | CALL)) / RUN {
         0 => String::new(),
         1 => " 1 other run was not saved yet.".to_owned(),
         count => format!(" {count} other runs were not saved yet."),
@@ -76,7 +76,7 @@ pub(crate) fn how_it_ended(slot: &ClusterSlot, has_other_cluster: bool) -> Optio
 
 /// Stores how many runs would be lost with this page: those besides the live run that are not saved on disk.
 pub(crate) fn set_unsaved_runs(count: u32) {
-    store(RUN - 1, count * RUN);
+    store(LEFT | PAST | CUT | CALL, count * RUN);
 }
 
 /// Stores whether this page shows the past.
