@@ -66,7 +66,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
         has_items(page, other, "");
         page.click("[data-do=repair]");
         let story = story_of(page, "You repaired the network");
-        assert!(story.contains("You sent it again."), "{story}");
+        assert!(story.contains("Your client resent it."), "{story}");
         // Time stands after a cut in a branch, too.
         page.click("[data-do=cut]");
         says(page, ".sentence", "The network is cut.");
@@ -83,7 +83,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
         page.click("[data-do=repair]");
         let story = story_of(page, "You repaired the network");
         assert!(
-            story.contains("overwrites 42") && story.contains("You sent it again."),
+            story.contains("overwrites 42") && story.contains("Your client resent it."),
             "{story}"
         );
         assert_eq!(page.text(".tickets"), "");

@@ -22,7 +22,7 @@ fn screens(page: &Page) -> Vec<String> {
          let past;
          while ((past = await ftqueue.past())?.at_us !== +button.dataset.at) await new Promise(requestAnimationFrame);
          // The clock has the instant as soon as a frame has drawn it.
-         const time = (Math.floor(past.at_us / 1000) / 1000).toFixed(3);
+         const time = (Math.round(past.at_us / 1000) / 1000).toFixed(3);
          const is_drawn = () => button.parentElement.matches('.shown') && document.querySelector('output.time').textContent.includes(time);
          while (!is_drawn()) await new Promise(requestAnimationFrame);
          const parts = [...document.querySelectorAll('.sentence, .headline, .node-caption b, .side-size, .tickets, .queue-items')];

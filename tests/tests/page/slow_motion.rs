@@ -161,7 +161,7 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     press(".node.leader");
     press("[data-do=slow-pause]");
     let story = story_of(page, "You crashed the leader");
-    let endings = ["You sent 7 again", "already had 7", "lacked 7", "“push 7” is done"];
+    let endings = ["Your client resent 7", "already had 7", "lacked 7", "“push 7” is done"];
     assert!(
         endings.iter().any(|ending| story.contains(ending))
             && story.contains("Nothing is lost: 42 and 7 are on three nodes"),
@@ -402,7 +402,7 @@ fn a_reader_pauses_turns_by_sentence_and_goes_on_after_a_replay() {
         wait_until(SECONDS_MAX, "the commit", || page.eval(step) == true);
         assert_eq!(page.text(".sentence .word"), "committed");
         // The last two sentences of the crash have one instant.
-        for text in ["stores 42", "are a majority", "has crashed", "becomes leader"] {
+        for text in ["stores 42", "are a majority", "has crashed", "The new queue"] {
             page.click("[data-do=previous-sentence]");
             shows(text);
         }

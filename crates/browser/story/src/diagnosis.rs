@@ -1,7 +1,7 @@
 //! Says which nodes work, which of them reach each other, and what is short. The story, the headline, the status line,
 //! the explanation of an entry and *Why?* all ask here.
 
-use raft_core::{NodeId, Role, Standing};
+use raft_core::{NodeId, Role, Rules, Standing};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Cluster, Node};
@@ -169,4 +169,26 @@ pub fn best_log(cluster: &Cluster) -> Option<NodeId> {
     let end = |node: &&Node| (node.entry(node.last_index()).map(|last| last.term), node.last_index());
     let best = cluster.members_only().filter(|node| works(node)).max_by_key(end);
     best.map(|node| node.id)
+}
+
+/// Returns a second leader that can commit. There is one only if a rule is off.
+pub(crate) fn rival_leader(cluster: &Cluster) -> Option<&Node> {
+    let first = steady_leader(cluster)?;
+    cluster.nodes().find(|node| {
+        node.id != first.id && node.role() == Some(Role::Leader) && works(node) && team(cluster, node).is_enough()
+    })
+}
+
+/// Returns the node whose queues stand for those of the cluster: it has applied the most entries, and runs if possible. Without a rule,
+/// nodes can apply different entries. Then it is the leader, so that the queue agrees with the headline.
+pub fn queue_source(cluster: &Cluster) -> Option<&Node> {
+    if cluster.rules != Rules::default()
+        && let Some(leader) = steady_leader(cluster)
+    {
+        return Some(leader);
+    }
+    let applied = |node: &Node| node.status.as_ref().map(|status| status.last_applied);
+    cluster
+        .nodes()
+        .max_by_key(|node| (applied(node), node.is_up(), node.role() == Some(Role::Leader)))
 }

@@ -69,6 +69,8 @@ pub struct Story {
     pub(crate) calls: Calls,
     /// The change of the members or of the leader that has not ended.
     request: Option<Request>,
+    /// The instant at which it has taken over a [`Recall`].
+    remembered_at: Option<Instant>,
     ledger: Ledger,
     tried: Tried,
     said: Said,
@@ -147,7 +149,12 @@ impl Story {
     /// Returns the one thing to try next. Returns `None` while an episode is open, nodes start, or an election is due.
     pub fn suggestion(&self, cluster: &Cluster) -> Option<Suggestion> {
         let lengthen = self.slow_trip_ms.map(Suggestion::LengthenTimers);
-        let next = lengthen.or_else(|| self.tried.next(cluster));
+        let held = cluster
+            .flights
+            .between(Instant::NEVER, Instant::NEVER)
+            .find(|flight| flight.is_held());
+        let release = held.map(|flight| Suggestion::Release(flight.id, flight.to));
+        let next = lengthen.or(release).or_else(|| self.tried.next(cluster));
         next.filter(|_| !self.is_open())
     }
 

@@ -119,6 +119,11 @@ impl Flight {
         matches!(self.summary, MessageSummary::Heartbeat { .. })
     }
 
+    /// Reports whether it waits until somebody releases it.
+    pub fn is_held(&self) -> bool {
+        self.arrives && self.ends == Instant::NEVER
+    }
+
     /// Reports whether it is a reply.
     pub fn is_reply(&self) -> bool {
         !matches!(
@@ -209,7 +214,8 @@ impl Flights {
         let earlier = self.messages.iter().rposition(|known| known.sent <= flight.sent);
         self.messages.insert(earlier.map_or(0, |position| position + 1), flight);
         if self.messages.len() > MESSAGES_MAX {
-            self.messages.pop_front();
+            let oldest = self.messages.iter().position(|flight| !flight.is_held());
+            self.messages.remove(oldest.unwrap_or(0));
         }
     }
 

@@ -78,6 +78,28 @@ impl Passage {
         })
     }
 
+    /// Returns the position of the episode that ends the election which this one causes. For example, a push right after a cut tells the
+    /// election on the far side. Without such an election, returns the given position.
+    pub fn end_of_election(all: &[Episode], position: usize) -> usize {
+        let tells = |at: usize, is_it: fn(&Claim) -> bool| {
+            all.get(at)
+                .is_some_and(|it| it.sentences.iter().any(|told| is_it(&told.claim)))
+        };
+        if !tells(position, |claim| {
+            matches!(
+                claim,
+                Claim::Gone { led: true, .. } | Claim::CutOff { led: true, .. } | Claim::LeaderSplitOff { .. }
+            )
+        }) {
+            return position;
+        }
+        let follows_at_once = |at: &usize| *at == position || all[at - 1].ended >= Some(just_before(all[*at].began));
+        let mut chain = (position..all.len()).take_while(follows_at_once);
+        chain
+            .find(|at| all[*at].ended.is_some() && tells(*at, |claim| matches!(claim, Claim::Wins { .. })))
+            .unwrap_or(position)
+    }
+
     /// Returns the instant of the first sentence about its election, if it has one.
     pub fn election(&self) -> Option<Instant> {
         self.sentences.iter().find_map(|told| match told.claim {

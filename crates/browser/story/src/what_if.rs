@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use trace::{ClientEvent, Guarantee};
 
 use crate::cluster::{Cluster, Node};
-use crate::diagnosis::{is_reached, reaches_majority, takes_part, works};
+use crate::diagnosis::{is_reached, queue_source, reaches_majority, rival_leader, takes_part, works};
 use crate::episodes::{NAMED_MAX, call_name, listed, named};
 use crate::journal::{Journal, Record};
 
@@ -109,12 +109,14 @@ impl Change {
 pub struct Outcome {
     /// The leader that reaches a majority, with its term.
     pub leader: Option<(NodeId, Term)>,
-    /// The queues with items, on the running node that has applied most. `None` if none has applied anything.
+    /// A second leader that can commit.
+    pub rival: Option<NodeId>,
+    /// The queues with items, as the stage shows them. `None` if no running node has applied anything.
     pub queues: Option<Vec<QueueSummary>>,
     /// The first guarantee that was violated.
     pub violation: Option<Guarantee>,
-    /// An item whose push was confirmed, that nobody has taken, and that the leader lacks.
-    pub lost: Option<i64>,
+    /// An item whose push was confirmed, that nobody has taken, and the leader that lacks it.
+    pub lost: Option<(i64, NodeId)>,
     /// A call without an answer.
     pub waiting: Option<Operation>,
     /// Whether the checkers have judged it, and all rules are on.
@@ -128,13 +130,11 @@ impl Outcome {
             .leader()
             .filter(|node| works(node) && reaches_majority(cluster, node));
         let applied = |node: &&Node| node.status.as_ref().map_or(0, |status| status.last_applied.0);
-        let informed = cluster
-            .nodes()
-            .filter(|node| node.is_up() && applied(node) > 0)
-            .max_by_key(applied);
+        let informed = queue_source(cluster).filter(|node| node.is_up() && applied(node) > 0);
         Outcome {
             leader: leader.map(|node| (node.id, node.term())),
             queues: informed.map(|node| node.queues.queues.iter().filter(|it| it.size > 0).cloned().collect()),
+            rival: rival_leader(cluster).map(|node| node.id),
             violation,
             lost: None,
             waiting,
@@ -148,19 +148,33 @@ impl Outcome {
         let Some(leader) = cluster.leader().filter(is_informed) else {
             return;
         };
-        let (mut open, mut owed) = (BTreeMap::new(), BTreeMap::<_, usize>::new());
+        let (mut open, mut owed, mut unanswered_pops) = (BTreeMap::new(), BTreeMap::<_, i64>::new(), 0);
         for (_, record) in journal.entries() {
             match record {
-                // A pop may have taken the item.
-                Record::Begun(_, _, Operation::Write(Write::Pop { .. })) | Record::Load(..) => return,
-                Record::Begun(_, client, operation) => drop(open.insert(client, operation)),
-                Record::Client(client, ClientEvent::Returned(Ok(Answer::Pushed))) => {
-                    if let Some(&Operation::Write(Write::Push { qid, item })) = open.remove(client) {
-                        *owed.entry((qid, item)).or_default() += 1;
-                    }
+                Record::Load(..) => return,
+                Record::Begun(_, client, Operation::Write(write)) => {
+                    unanswered_pops += usize::from(matches!(write, Write::Pop { .. }));
+                    open.insert(client, write);
                 }
+                Record::Client(_, ClientEvent::Sent(..)) => {}
+                Record::Client(client, event) => match (open.remove(client), event) {
+                    (Some(&Write::Push { qid, item }), ClientEvent::Returned(Ok(_))) => {
+                        *owed.entry((qid, item)).or_default() += 1
+                    }
+                    (Some(&Write::Pop { qid }), ClientEvent::Returned(result)) => {
+                        unanswered_pops -= 1;
+                        if let Ok(Answer::Item(item)) = *result {
+                            *owed.entry((qid, item)).or_default() -= 1;
+                        }
+                    }
+                    _ => {}
+                },
                 _ => {}
             }
+        }
+        // Such a pop may have taken any item, and so may a load.
+        if unanswered_pops > 0 {
+            return;
         }
         self.lost = owed.into_iter().find_map(|((qid, item), count)| {
             let queue = leader
@@ -168,7 +182,7 @@ impl Outcome {
                 .queues
                 .iter()
                 .find(|queue| queue.qid == qid && queue.items.len() as u64 == queue.size)?;
-            (queue.items.iter().filter(|own| **own == item).count() < count).then_some(item)
+            (count > queue.items.iter().filter(|own| **own == item).count() as i64).then_some((item, leader.id))
         });
     }
 
@@ -201,7 +215,7 @@ impl Ending {
             (Some((_, was)), Some((node, now))) if was != now => {
                 Some(format!("{node} leads in {now} instead of {was}."))
             }
-            (Some((was, _)), None) => Some(format!("Neither {was} nor any other leader has a majority.")),
+            (Some(_), None) => Some("No leader has a majority.".to_owned()),
             (None, Some((now, _))) => Some(format!(
                 "{now} leads. The episode itself ended before a leader had a majority."
             )),
@@ -223,9 +237,11 @@ impl Ending {
         );
         let lost = other
             .lost
-            .filter(|_| real.lost != other.lost)
-            .map(|item| format!("The push of {item} was confirmed, but the leader’s queue lacks it."));
-        [lost, verdict, leader, items].into_iter().flatten().collect()
+            .filter(|_| real.lost.is_none())
+            .map(|(item, leader)| format!("The push of {item} was confirmed, but {leader} leads without it."));
+        let rivals = other.leader.zip(other.rival).filter(|_| real.rival.is_none());
+        let rivals = rivals.map(|((one, _), two)| format!("{one} and {two} both lead, and both can commit."));
+        [lost, rivals, verdict, leader, items].into_iter().flatten().collect()
     }
 
     /// Returns a sentence about what is true in both, if anything is.
@@ -241,6 +257,7 @@ impl Ending {
             }
             Some([_, ..]) => Some(format!("In both, {} items are kept.", real.items()?)),
             _ if holds(real) && holds(other) => Some("In both, every guarantee of Raft holds.".to_owned()),
+            _ if real.rival.or(other.rival).is_some() => None,
             _ => {
                 (real.leader.filter(|_| real.leader == other.leader)).map(|(node, _)| format!("In both, {node} leads."))
             }

@@ -7,7 +7,6 @@ use story::cluster::{Cluster, Node};
 use story::{Claim, Detour, Headline, Sentence};
 
 use super::queue::results::ResultLine;
-use super::stage::queue_items;
 
 /// Stands for the number of the leader. An element can then keep its question while the leader changes.
 pub const LEADER: &str = "LEADER";
@@ -25,7 +24,7 @@ pub fn completed(question: &str, cluster: &Cluster) -> String {
     let knowledge = |node: &&Node| (node.runs(), node.term(), node.status.as_ref().map(|it| it.last_applied));
     let node = cluster.leader().or_else(|| cluster.nodes().max_by_key(knowledge));
     let number = |node: Option<&Node>| node.map_or(1, |node| node.id.0).to_string();
-    (question.replace(LEADER, &number(node))).replace(SOURCE, &number(queue_items::source(cluster)))
+    (question.replace(LEADER, &number(node))).replace(SOURCE, &number(story::diagnosis::queue_source(cluster)))
 }
 
 /// Returns the question about a value of a node, such as its `term`. Without a node, it is about the leader.

@@ -74,7 +74,11 @@ impl Offers {
             None => Episodes::of_shown_run().await?,
         };
         let position = position.unwrap_or(episodes.shown);
-        let Some(passage) = episodes.passage(episodes.with_cause(position)).filter(|_| is_wanted()) else {
+        let ends = (
+            episodes.with_cause(position).0,
+            Passage::end_of_election(&episodes.all, position),
+        );
+        let Some(passage) = episodes.passage(ends).filter(|_| is_wanted()) else {
             return Ok("");
         };
         let goes_on = episodes.all[position].ended.is_none();

@@ -206,7 +206,7 @@ fn on_items(cluster: &Cluster) -> Vec<Click> {
     let mut clicks = Vec::new();
     for item in drawn(queue) {
         let question = why::of_item(item, queue.qid, None);
-        clicks.push(if queue_items::source(cluster).unwrap().is_up() {
+        clicks.push(if story::diagnosis::queue_source(cluster).unwrap().is_up() {
             click("item", question, format!("Why is item {item} on "), "")
         } else {
             click("item of a snapshot", question, format!("item {item} "), "has crashed")

@@ -137,6 +137,23 @@ fn the_link_to_an_election_or_a_push_is_short_and_has_the_same_states_and_story(
     assert_short("pushes", pushes);
 }
 
+/// Checks that an outcome names the leader of the headline, and has the queues that the stage shows.
+fn assert_agrees_with_screen(outcome: &story::what_if::Outcome, cluster: &story::cluster::Cluster) {
+    if let story::Headline::Leads { leader, .. } = story::headline(cluster) {
+        let nodes = Vec::from_iter(cluster.nodes().map(|it| (it.label(), &it.cut)));
+        assert_eq!(
+            outcome.leader.map(|(id, _)| id),
+            Some(leader),
+            "{outcome:?} beside {nodes:?}"
+        );
+    }
+    let shown = page::state::stage::queue_items::queues(cluster);
+    assert!(outcome.queues.iter().flatten().all(|queue| shown.contains(queue)));
+    if let Some((_, leader)) = outcome.lost {
+        assert_eq!(cluster.node(leader).unwrap().queues.queues, shown);
+    }
+}
+
 /// Goes on in a what-if, and holds its ending against the nodes there.
 pub(crate) fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, ending: &Ending) -> Pair {
     let pair: Pair = decode(&tab.ask(&Ask::Compare(passage.clone(), change))).unwrap();
@@ -151,6 +168,7 @@ pub(crate) fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, end
     assert_eq!(pair.ends[0].shown.at, pair.ends[1].shown.at);
     tab.send(ToRecorder::Do(Request::LookAt(Some(pair.ends[1].shown.at))));
     for (cluster, outcome) in [(tab.cluster(), &ending.other), (&pair.ends[0].cluster(), &ending.real)] {
+        assert_agrees_with_screen(outcome, cluster);
         let leaders: Vec<(NodeId, Term)> = cluster
             .nodes()
             .filter(|it| it.role() == Some(Role::Leader))
@@ -401,7 +419,10 @@ fn a_what_if_of_a_link_continues_a_push_from_before_the_link() {
         .flat_map(|(claim, _)| claim)
         .map(ToString::to_string)
         .collect();
-    assert!(told.contains("is done") && !told.contains("client"), "{told}");
+    assert!(
+        told.contains("is done") && !told.contains("The client") && !told.contains("A client"),
+        "{told}"
+    );
 }
 
 /// The link to the election of five Workers and to its what-if, in the first version of the format.
@@ -483,10 +504,15 @@ fn a_what_if_without_the_majority_rule_runs_until_the_confirmed_push_is_lost() {
     }
     let passage = passages(&story(&mut tab)).remove(2);
     let pair: Pair = decode(&tab.ask(&Ask::Compare(passage, Change::Without(raft_core::Rule::FullMajority)))).unwrap();
+    let leader = pair.ending.other.leader.unwrap().0;
     assert_eq!(
-        pair.ending.differences()[0],
-        "The push of 7 was confirmed, but the leader’s queue lacks it."
+        pair.ending.differences()[..2],
+        [
+            format!("The push of 7 was confirmed, but {leader} leads without it."),
+            format!("{leader} and Node 1 both lead, and both can commit.")
+        ]
     );
-    assert!(pair.ending.common().is_none_or(|both| !both.contains("kept")));
+    assert_eq!(pair.ending.common(), None);
+    assert_agrees_with_screen(&pair.ending.other, &pair.ends[1].cluster());
     assert_eq!(pair.ends.map(|end| end.viewpoint.tickets.len()), [1, 0]);
 }

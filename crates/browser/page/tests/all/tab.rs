@@ -96,6 +96,9 @@ impl Tab {
                 _ => {}
             }
         }
+        if let Some(shown) = &mut self.shown {
+            shown.set_rules(self.panel.ablation.rules);
+        }
     }
 
     #[track_caller]

@@ -119,10 +119,11 @@ fn the_instants_that_a_question_offers_are_drawn_but_not_told() {
 fn a_step_has_a_route_without_a_story_and_jumps_to_its_end_with_reduced_motion() {
     let mut tab = open("103-when-the-leader-fails");
     tab.send(ToRecorder::Do(Request::SendStories(false)));
-    learn(&mut tab, LearnRequest::Go(2));
+    learn(&mut tab, LearnRequest::Go(1));
+    learn(&mut tab, LearnRequest::Answer(NO_ANSWER));
     let stops = take_cue(&mut tab).route.stops;
     learn(&mut tab, LearnRequest::ReduceMotion(true));
-    learn(&mut tab, LearnRequest::Go(2));
+    learn(&mut tab, LearnRequest::Go(1));
     assert_eq!((&tab.cue, stops), (&None, vec![shown_at(&tab)]));
 }
 

@@ -322,7 +322,7 @@ fn a_committed_push_whose_answer_a_branch_has_lost_is_not_called_overwritten() {
     look_at(&mut tab, until);
     set_links(&mut tab, false);
     let story = text(&checked_story(&mut tab));
-    assert!(story.contains("You sent 7 again, but it counts once.") && !story.contains("overwrites"));
+    assert!(story.contains("Your client resent 7, but it counts once.") && !story.contains("overwrites"));
 }
 
 #[test]
@@ -372,7 +372,7 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
         );
     }
     let story = text(&told);
-    assert!(story.contains("overwrites 7") && story.contains("You sent it again."));
+    assert!(story.contains("overwrites 7") && story.contains("Your client resent it."));
     assert!(story.trim_end().ends_with("7 is on three nodes."));
 }
 

@@ -65,7 +65,7 @@ pub enum Claim {
     Links { cut: usize },
     /// The members are on so many sides, and no message passes between these.
     Split { sides: usize },
-    /// The members are on several sides. That of the leader has only `count` of `all` voters.
+    /// The members are on several sides. Only `count` of `all` voters work on that of the leader.
     LeaderSplitOff { leader: NodeId, count: usize, all: usize },
     /// The person has changed the fate of a message.
     Altered {
@@ -287,6 +287,15 @@ impl Claim {
                 self,
                 Claim::Competes { .. } | Claim::Refuses { .. } | Claim::Loses { .. } | Claim::Answered { .. }
             )
+    }
+
+    /// Reports whether a reader in a hurry must still see it: a new leader, or any surprise but an ordinary answer.
+    pub fn is_turn(&self) -> bool {
+        match self {
+            Claim::Wins { .. } | Claim::Elected { .. } => true,
+            Claim::Answered { detour, .. } => detour.is_some(),
+            _ => self.is_surprise(),
+        }
     }
 
     /// Returns the entry that a node drops, if it tells of that.

@@ -48,7 +48,7 @@ pub fn headline(cluster: &Cluster) -> Headline {
     let reach = |leader: &Node| count(cluster, &|node| may_follow(cluster, leader, node));
     let able = leaders().filter(|leader| works(leader) && reach(leader).is_enough());
     let seen = able
-        .max_by_key(|leader| leader.term())
+        .max_by_key(|leader| (cluster.leader().is_some_and(|it| it.id == leader.id), leader.term()))
         .map(|leader| (leader.id, reach(leader)));
     let unseen = || {
         let latest = cluster

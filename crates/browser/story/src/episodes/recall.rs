@@ -72,6 +72,7 @@ impl Story {
             }
         }
         (self.request, self.said) = (recall.request.clone(), recall.said);
+        self.remembered_at = Some(now);
         self.ledger.remember(&recall.hidden_writes, recall.may_have_lost, now);
         if recall.has_lost_majority {
             self.tried.note_lost_majority();

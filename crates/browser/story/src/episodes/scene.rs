@@ -11,7 +11,7 @@ use super::ledger::Ledger;
 use super::news::News;
 use super::{Episode, SENTENCES_MAX, Sentence};
 use crate::cluster::{Cluster, Node};
-use crate::diagnosis::{follows, is_reached, steady_leader, works};
+use crate::diagnosis::{follows, is_reached, steady_leader, strength, works};
 use crate::journal::{Act, ActionId, QueueName, Setting};
 use crate::members::{is_fulfilled, longest_timeout};
 
@@ -333,7 +333,7 @@ fn state_of_links(cluster: &Cluster) -> Claim {
     let own = sides
         .iter()
         .find(|side| leader.is_some_and(|id| side.nodes.contains(&id)));
-    match leader.zip(own.map(|side| side.voters)) {
+    match leader.zip(own.map(|side| strength(cluster, &side.nodes))) {
         Some((leader, voters)) if !voters.is_enough() => Claim::LeaderSplitOff {
             leader,
             count: voters.count,

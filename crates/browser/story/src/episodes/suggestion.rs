@@ -1,7 +1,7 @@
 //! Suggests the one thing to try next, from whatever state the cluster is in.
 
 use ftqueue::{Operation, Write};
-use node::protocol::{AdminRequest, WORKERS_MAX};
+use node::protocol::{AdminRequest, MessageId, WORKERS_MAX};
 use raft_core::{NodeId, Standing};
 
 use super::gesture::Gesture;
@@ -44,6 +44,8 @@ pub enum Suggestion {
     ChangeSides,
     /// Repair all links.
     RepairAll,
+    /// Release this held message to this node.
+    Release(MessageId, NodeId),
     /// Resume this paused node.
     Resume(NodeId),
     /// Make the timers fit a round trip of so many milliseconds.
@@ -78,6 +80,7 @@ impl Suggestion {
             Suggestion::Disturb { pre_vote: true, .. } => "Try with pre-vote".to_owned(),
             Suggestion::ChangeSides => "Go to the other side".to_owned(),
             Suggestion::RepairAll => "Repair the network".to_owned(),
+            Suggestion::Release(..) => "Release the message".to_owned(),
             Suggestion::Resume(id) => format!("Resume {id}"),
             Suggestion::LengthenTimers(_) => "Lengthen the timers".to_owned(),
             Suggestion::AddNode => "Add a node".to_owned(),
@@ -104,6 +107,7 @@ impl Suggestion {
             Suggestion::Disturb { pre_vote: true, .. } => "Does pre-vote prevent that?",
             Suggestion::ChangeSides => "Does a push work over there?",
             Suggestion::RepairAll => "Do the nodes agree again?",
+            Suggestion::Release(..) => "Can a late message do harm?",
             Suggestion::Resume(_) => "Does it notice what it has missed?",
             Suggestion::LengthenTimers(_) => "Does that help?",
             Suggestion::AddNode => "Can the cluster grow while it runs?",

@@ -25,7 +25,10 @@ impl Story {
             return;
         }
         self.tell_losses(cluster);
-        self.request.take_if(|open| open.is_fulfilled(cluster));
+        // The first episode of a link can owe the ending of a change, although no episode is open before it.
+        if self.remembered_at != Some(now) {
+            self.request.take_if(|open| open.is_fulfilled(cluster));
+        }
         while self.calls.open.iter().any(|call| call.result.is_some())
             && let recall = self.recall(cluster)
             && let Some(claim) = self.calls.take_answer(None, true, cluster)

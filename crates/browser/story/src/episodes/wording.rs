@@ -214,9 +214,9 @@ fn text(claim: &Claim) -> String {
             let way = match detour {
                 Detour::Survived => format!("The new leader already had {what}."),
                 Detour::SentAgain if is_client => format!("The new leader lacked {what}. The client resent it."),
-                Detour::SentAgain => format!("The new leader lacked {what}. You sent it again."),
+                Detour::SentAgain => format!("The new leader lacked {what}. Your client resent it."),
                 Detour::Repeated if is_client => format!("The client resent {what}, but it counts once."),
-                Detour::Repeated => format!("You sent {what} again, but it counts once."),
+                Detour::Repeated => format!("Your client resent {what}, but it counts once."),
                 Detour::InTime(_) => format!("Enough nodes had stored {what} just in time."),
             };
             let end = match answer {
@@ -254,7 +254,7 @@ fn text(claim: &Claim) -> String {
         } => {
             let name = name(operation);
             if *is_taken {
-                format!("“{name}” waits: on your side, {count} of {all} nodes are no majority.")
+                format!("“{name}” waits: on your side, {count} of {all} is no majority.")
             } else {
                 format!("No leader here takes “{name}”: {count} of {all} nodes cannot elect one.")
             }

@@ -122,7 +122,7 @@ impl Action {
     /// Returns the queue that the stage shows from this action on.
     pub fn queue(&self) -> Option<QueueName> {
         match (self.label, self.call()?) {
-            _ if self.author != Author::Person => None,
+            _ if !matches!(self.author, Author::Person | Author::Script) => None,
             (Some(label), _) | (_, &Operation::Write(Write::CreateQueue { label })) => Some(QueueName::Label(label)),
             (None, operation) => operation.qid().map(QueueName::Id),
         }

@@ -80,6 +80,7 @@ pub struct Pacer {
     /// If a person prefers stills: messages that were sent before this instant have been shown.
     stills_from: Option<Instant>,
     is_replay: bool,
+    hurries: bool,
 }
 
 impl Pacer {
@@ -98,6 +99,7 @@ impl Pacer {
             prompted: at + Duration(1),
             stills_from: has_stills.then_some(at),
             is_replay: false,
+            hurries: false,
         }
     }
 
@@ -109,6 +111,12 @@ impl Pacer {
             is_replay: true,
             ..self
         }
+    }
+
+    /// Makes it quicker if the story must catch up with a person.
+    #[must_use]
+    pub fn hurrying(self, hurries: bool) -> Pacer {
+        Pacer { hurries, ..self }
     }
 
     /// Notes that the page has shown everything that the nodes have done up to this instant.
@@ -209,6 +217,7 @@ impl Pacer {
     fn rate(&self, virtual_ms: f64, (at_first_ms, later_ms): (f64, f64), wall_ms: f64) -> f64 {
         let takes_ms = match self.stills_from {
             Some(_) => at_first_ms / BETWEEN_STILLS,
+            None if self.hurries => later_ms / 2.0,
             None if wall_ms - self.began_wall_ms < PATIENCE_MS => at_first_ms,
             None => later_ms,
         };

@@ -28,6 +28,13 @@ use crate::state::stage::pace::{Pace, Pacer};
 /// How often the pace is decided while no node reports anything, in wall milliseconds.
 const TICK_MS: f64 = 25.0;
 
+/// A click is quick if it comes so soon after the last one, in wall milliseconds. After so many in a row, the story hurries to catch up.
+const QUICK_CLICK_MS: f64 = 2_500.0;
+const QUICK_CLICKS: u32 = 3;
+/// So many wall milliseconds after the last of them, time waits only at turns of the story. After the second time, slow motion ends.
+const ONLY_TURNS_MS: f64 = 5_000.0;
+const CAUGHT_UP_MS: f64 = 8_500.0;
+
 /// Plays the shown run on a page. The page keeps its state, a [`Motion`], because the two call each other.
 pub struct Player<'a, S> {
     page: &'a S,
@@ -45,21 +52,37 @@ impl<S> Copy for Player<'_, S> {}
 #[derive(Default)]
 pub struct Motion {
     playhead: RefCell<Playhead>,
-    /// Paces the live cluster. A replay has a pacer and a reader of its own.
-    pacer: Cell<Option<Pacer>>,
-    /// The pacer's last decision.
-    pace: Cell<Option<Pace>>,
-    reader: Cell<Option<Reader>>,
-    /// Whether the live cluster waits, because a person reads, looks at an earlier instant, or has covered the stage.
-    is_held: Cell<bool>,
-    /// Whether time stops again at the next sentence.
-    stops_at_sentence: Cell<bool>,
-    /// The first instant of what server processes do at full speed. The page replays it when it has ended.
-    unseen_from: Cell<Option<Instant>>,
+    present: Cell<Present>,
+    /// The wall time of the last click in milliseconds, and how many in a row were quick.
+    clicks: Cell<(f64, u32)>,
     /// Whether the next [`Player::step`] is scheduled.
     is_stepping: Cell<bool>,
     /// Whether the recorder's timeline keeps a person's last action in view.
     is_kept: Cell<bool>,
+}
+
+/// How the present runs. It is apart from the playhead, because the live cluster goes on while the page shows another instant.
+#[derive(Clone, Copy, Default)]
+enum Present {
+    /// At the speed that is set.
+    #[default]
+    Full,
+    /// Slowly, after a person's action.
+    Slow(SlowMotion),
+    /// Server processes have worked at full speed since an action at this instant. The page replays that when it has ended.
+    Unseen(Instant),
+}
+
+#[derive(Clone, Copy)]
+struct SlowMotion {
+    pacer: Pacer,
+    /// The pacer's last decision.
+    pace: Option<Pace>,
+    reader: Reader,
+    /// Whether the cluster waits, because a person reads, looks at an earlier instant, or has covered the stage.
+    is_held: bool,
+    /// Whether time stops again at the next sentence.
+    stops_at_sentence: bool,
 }
 
 /// What the controls of slow motion show.
@@ -88,7 +111,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
         let (pacer, is_paused) = match self.replaying() {
             Some(replay) => (replay.pacer, replay.is_paused),
             None if self.page.shows_past() => return None,
-            None => (self.motion().pacer.get()?, self.page.is_stopped()),
+            None => (self.slow()?.pacer, self.page.is_stopped()),
         };
         Some(Slowed {
             slowest: pacer.slowest(),
@@ -99,12 +122,12 @@ impl<'a, S: Surroundings> Player<'a, S> {
 
     /// Returns how the clock of the live cluster must run, if it is slowed.
     pub fn live_pace(self) -> Option<Pace> {
-        self.motion().pace.get()
+        self.slow()?.pace
     }
 
     /// Reports whether the live cluster waits for a person who reads.
     pub fn is_time_held(self) -> bool {
-        self.motion().is_held.get() && self.page.clock_stands()
+        self.slow().is_some_and(|slow| slow.is_held) && self.page.clock_stands()
     }
 
     /// Goes on at the pace that a person has just chosen.
@@ -128,22 +151,40 @@ impl<'a, S: Surroundings> Player<'a, S> {
             return;
         }
         if self.page.has_processes() {
-            return motion.unseen_from.set(motion.unseen_from.get().or(Some(at)));
+            if let Present::Full = motion.present.get() {
+                motion.present.set(Present::Unseen(at));
+            }
+            return;
         }
         // The person has gone on from the still.
-        if motion.pace.get().is_some_and(|pace| pace.is_still) {
+        if self.live_pace().is_some_and(|pace| pace.is_still) {
             self.page.forget_stop();
         }
-        motion.pace.set(None);
-        motion.is_held.set(false);
-        motion.stops_at_sentence.set(false);
-        motion.pacer.set(Some(self.new_pacer(at)));
+        let ((last_wall_ms, quick), wall_ms) = (motion.clicks.get(), self.page.wall_ms());
+        motion.clicks.set((
+            wall_ms,
+            if wall_ms - last_wall_ms < QUICK_CLICK_MS {
+                quick + 1
+            } else {
+                0
+            },
+        ));
         let beginning = self.page.live_story().place_at(Instant::NEVER);
-        motion
-            .reader
-            .set(Some(Reader::new(beginning.unwrap_or(Place { episode: 0, told: 0 }))));
+        motion.present.set(Present::Slow(SlowMotion {
+            pacer: self.new_pacer(at).hurrying(self.hurried_ms().is_some()),
+            pace: None,
+            reader: Reader::new(beginning.unwrap_or(Place { episode: 0, told: 0 })),
+            is_held: false,
+            stops_at_sentence: false,
+        }));
         self.page.show_controls();
         self.follow_story();
+    }
+
+    /// Returns the wall milliseconds since the last click, if a person has clicked faster than the story can follow.
+    fn hurried_ms(self) -> Option<f64> {
+        let (last_wall_ms, quick) = self.motion().clicks.get();
+        (quick >= QUICK_CLICKS).then(|| self.page.wall_ms() - last_wall_ms)
     }
 
     fn new_pacer(self, from: Instant) -> Pacer {
@@ -154,9 +195,9 @@ impl<'a, S: Surroundings> Player<'a, S> {
     /// Slows time at once if slow motion runs, because a client has sent a request at this instant.
     pub fn pace_request(self, at: Instant) {
         if self.live_pace().is_some() {
-            self.with_pacer(|pacer| pacer.note_request(at));
+            self.with_slow(|slow| slow.pacer.note_request(at));
             // Time may run at full speed for the calls before this one. The nodes must be slow before they get the request.
-            if !self.motion().is_held.get() && self.decide_pace().is_some_and(|(_, is_new)| is_new) {
+            if !self.slow().is_some_and(|slow| slow.is_held) && self.decide_pace().is_some_and(|(_, is_new)| is_new) {
                 self.page.run_unless_awaiting();
             }
             self.page.schedule_tick(0.0);
@@ -167,51 +208,66 @@ impl<'a, S: Surroundings> Player<'a, S> {
     pub fn pace_frame(self) {
         self.with_reader(|reader| reader.note_shown(self.page.wall_ms()));
         if self.live_pace().is_some() {
-            self.with_pacer(|pacer| pacer.note_seen(self.page.reported_until()));
+            self.with_slow(|slow| slow.pacer.note_seen(self.page.reported_until()));
         }
     }
 
-    fn with_pacer<T>(self, call: impl FnOnce(&mut Pacer) -> T) -> Option<T> {
-        let mut pacer = self.motion().pacer.get()?;
-        let result = call(&mut pacer);
-        self.motion().pacer.set(Some(pacer));
+    fn slow(self) -> Option<SlowMotion> {
+        match self.motion().present.get() {
+            Present::Slow(slow) => Some(slow),
+            _ => None,
+        }
+    }
+
+    /// Changes the slow motion of the present, if there is one.
+    fn with_slow<T>(self, change: impl FnOnce(&mut SlowMotion) -> T) -> Option<T> {
+        let mut slow = self.slow()?;
+        let result = change(&mut slow);
+        self.motion().present.set(Present::Slow(slow));
         Some(result)
     }
 
     /// Asks the pacer, and stores its decision. Returns the decision, and whether it is a new one.
     fn decide_pace(self) -> Option<(Pace, bool)> {
         let (now, cluster) = (self.page.now(), self.page.live());
-        let mut pace =
-            self.with_pacer(|pacer| pacer.pace(&cluster, now, self.page.wall_ms(), self.page.read_since()))?;
+        let mut pace = self.with_slow(|slow| {
+            slow.pacer
+                .pace(&cluster, now, self.page.wall_ms(), self.page.read_since())
+        })?;
         // Of quick clicks on Push, only the last is slowed.
-        if cluster.leader().is_some() && self.page.has_call_in_line() {
+        if (cluster.leader().is_some() && self.page.has_call_in_line()) || self.hurried_ms() > Some(ONLY_TURNS_MS) {
             pace = Pace::full(&self.page.settings());
         }
-        Some((pace, self.motion().pace.replace(Some(pace)) != Some(pace)))
+        self.with_slow(|slow| (pace, slow.pace.replace(pace) != Some(pace)))
     }
 
     /// Sets the clock for what happens now, and ends slow motion when the story has.
     pub fn follow_story(self) {
         let motion = self.motion();
         let is_open = self.page.live_story().is_open();
-        if let Some(from) = motion.unseen_from.get().filter(|_| !is_open) {
-            motion.unseen_from.set(None);
-            return self.replay_unasked(from);
-        }
-        let Some(pacer) = motion.pacer.get() else { return };
+        let before = match motion.present.get() {
+            Present::Slow(slow) => slow,
+            Present::Unseen(from) if !is_open => {
+                motion.present.take();
+                return self.replay_unasked(from);
+            }
+            _ => return,
+        };
         let is_covered = self.page.shows_story() && self.page.is_covered();
         let is_held = is_covered || self.is_looking_back() || self.read_on();
-        if self.page.is_stopped() && motion.pace.get().is_some() {
+        if self.page.is_stopped() && self.live_pace().is_some() {
             return;
         }
-        if self.page.is_hidden() {
+        if self.page.is_hidden() || (!is_held && self.hurried_ms() > Some(CAUGHT_UP_MS)) {
             return self.end_slow_motion();
         }
-        let was_held = motion.is_held.replace(is_held);
+        self.with_slow(|slow| slow.is_held = is_held);
         if is_held {
-            if !was_held {
-                let hold = pacer.hold(&self.page.live(), self.page.now(), self.page.read_since());
-                motion.pace.set(Some(hold));
+            if !before.is_held {
+                let hold = before
+                    .pacer
+                    .hold(&self.page.live(), self.page.now(), self.page.read_since());
+                self.with_slow(|slow| slow.pace = Some(hold));
                 self.page.run_unless_awaiting();
             }
             return self.page.schedule_tick(TICK_MS);
@@ -219,9 +275,9 @@ impl<'a, S: Surroundings> Player<'a, S> {
         let Some((pace, is_new)) = self.decide_pace() else {
             return;
         };
-        if !is_open && self.with_pacer(|pacer| pacer.has_landed(pace, self.page.wall_ms())) == Some(true) {
+        if !is_open && self.with_slow(|slow| slow.pacer.has_landed(pace, self.page.wall_ms())) == Some(true) {
             // A step that finds no further sentence returns to the pause.
-            let was_paused = motion.stops_at_sentence.get();
+            let was_paused = self.slow().is_some_and(|slow| slow.stops_at_sentence);
             self.end_slow_motion();
             if was_paused {
                 self.page.set_stopped(true);
@@ -250,16 +306,11 @@ impl<'a, S: Surroundings> Player<'a, S> {
 
     /// Lets the live cluster run at its own speed again. A replay goes on, because it slows nobody.
     pub fn end_slow_motion(self) {
-        let motion = self.motion();
-        motion.unseen_from.set(None);
         if self.replaying().is_some_and(|replay| replay.is_unasked) {
             self.leave_replay();
         }
-        if motion.pacer.take().is_some() {
-            motion.reader.set(None);
-            motion.is_held.set(false);
-            motion.stops_at_sentence.set(false);
-            if motion.pace.take().is_some_and(|pace| pace.is_still) {
+        if let Present::Slow(slow) = self.motion().present.take() {
+            if slow.pace.is_some_and(|pace| pace.is_still) {
                 self.page.forget_stop();
             }
             self.page.run_unless_awaiting();
@@ -270,7 +321,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
     fn skip_slow_motion(self) {
         if self.replaying().is_some() {
             self.show_end();
-        } else if self.motion().pacer.get().is_some() {
+        } else if self.slow().is_some() {
             self.end_slow_motion();
             self.page.set_stopped(false);
         }
@@ -300,7 +351,6 @@ impl<'a, S: Surroundings> Player<'a, S> {
 
     /// Pauses the slow motion or replay that runs, or lets it go on. Returns whether one runs.
     fn toggle_slow_motion_pause(self) -> bool {
-        let motion = self.motion();
         let Some(slowed) = self.slowed() else {
             return false;
         };
@@ -313,9 +363,9 @@ impl<'a, S: Surroundings> Player<'a, S> {
             self.set_playhead(Playhead::Replaying(replay));
         } else {
             if slowed.is_paused {
-                self.with_pacer(|pacer| pacer.leave_still(self.page.shown_at()));
+                self.with_slow(|slow| slow.pacer.leave_still(self.page.shown_at()));
             }
-            motion.stops_at_sentence.set(false);
+            self.with_slow(|slow| slow.stops_at_sentence = false);
             self.page.set_stopped(!slowed.is_paused);
         }
         self.page.touch();

@@ -2,8 +2,9 @@
 
 use ftqueue::{Label, Operation, QueueId, Write};
 use node::protocol::QueueSummary;
-use raft_core::{NodeId, Role};
-use story::cluster::{Cluster, Node};
+use raft_core::NodeId;
+use story::cluster::Cluster;
+use story::diagnosis::queue_source;
 use story::journal::{OpenCall, QueueName};
 
 /// An item of a queue, or the place of those that are left out.
@@ -15,15 +16,9 @@ pub enum Shown {
     More(u64),
 }
 
-/// Returns the node whose queues stand for those of the cluster: it has applied the most entries, and runs if possible.
-pub fn source(cluster: &Cluster) -> Option<&Node> {
-    let applied = |node: &Node| node.status.as_ref().map(|status| status.last_applied);
-    (cluster.nodes()).max_by_key(|node| (applied(node), node.is_up(), node.role() == Some(Role::Leader)))
-}
-
-/// Returns the queues of that node.
+/// Returns the queues of the cluster.
 pub fn queues(cluster: &Cluster) -> &[QueueSummary] {
-    source(cluster).map_or(&[], |node| &node.queues.queues)
+    queue_source(cluster).map_or(&[], |node| &node.queues.queues)
 }
 
 /// Returns the queue that the simple layout shows: the wanted one, or else the first one that does not have the label

@@ -43,7 +43,7 @@ pub(crate) fn panel_flag(look: impl Fn(&Panel) -> bool + Send + 'static) -> Flag
     follow(app().signals.panel, move |app| look(&app.panel.borrow()))
 }
 
-/// Returns an instant as the clock shows it, rounded down to milliseconds.
+/// Returns an instant as the clock shows it, rounded to milliseconds.
 pub(crate) fn clock(at: Instant) -> String {
     trace::seconds(at)
 }

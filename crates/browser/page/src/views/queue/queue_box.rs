@@ -201,7 +201,7 @@ fn run(command: ShortCommand) {
         coming = Some(LABEL);
     }
     // Until the queue exists, the console shows its likely id.
-    let next = QueueId(queue_items::source(&app.shown()).map_or(0, |node| node.queues.count) + 1);
+    let next = QueueId(story::diagnosis::queue_source(&app.shown()).map_or(0, |node| node.queues.count) + 1);
     let qid = shown.filter(|_| coming.is_none()).unwrap_or(next);
     app.enter(&command.line(qid), Caller::Button(coming), |_| {});
 }

@@ -75,6 +75,9 @@ fn grab(event: &MouseEvent) -> bool {
     let Some(flight) = messages::message_at(point, reach / around.width()) else {
         return false;
     };
+    if flight.is_held() && !app.shows_past() {
+        app.set_stopped(true);
+    }
     // At full speed, the click is meant for what lies below the message.
     if !app.shows_past() && !app.hold_time() {
         return false;

@@ -105,7 +105,7 @@ pub(crate) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
     let flying = cluster
         .flights
         .between(now, now)
-        .filter(|flight| flight.arrives && flight.ends > now && !app.is_calm());
+        .filter(|flight| flight.arrives && flight.ends > now && (!app.is_calm() || flight.is_held()));
     let away = |flight: &Flight| {
         let (at_x, at_y) = ways.along(flight, ways.progress(flight, now).0);
         Math::hypot(at_x - x, at_y - y)
@@ -140,6 +140,7 @@ pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, pictu
         .flights
         .between(before, now)
         .filter(|flight| flight.ends > flight.sent && lit.is_none_or(|(lit, _)| lit.id != flight.id))
+        .filter(|flight| !picture.is_calm || flight.is_held())
         // Server processes can have peers that the page does not show.
         .filter(|flight| usize::from(flight.to.0.max(flight.id.from.0)) <= count)
         .take(FLIGHTS_SHOWN_MAX);
@@ -185,6 +186,7 @@ fn paint_words(sheet: &Sheet, picture: &Picture, flying: &[&Flight], lit: Option
                     None => worded.push((flight, translated(&word))),
                 }
             }
+            _ if flight.is_held() => worded.push((flight, translated("held"))),
             Meaning::Routine | Meaning::Bookkeeping => {
                 context.set_global_alpha(0.45);
                 sheet.dot(flight, 0.6);

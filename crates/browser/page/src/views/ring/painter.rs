@@ -52,7 +52,8 @@ fn paint_with(context: &CanvasRenderingContext2d, picture: &Picture, width: f64,
             node_radius(count) * width,
         );
     }
-    if !picture.is_calm {
+    // A held message stays in view while the present runs at full speed.
+    if !picture.is_calm || cluster.moment.is_none() {
         messages::paint(context, palette, picture, width);
     }
 }

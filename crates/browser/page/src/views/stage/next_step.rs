@@ -1,7 +1,8 @@
 //! The one thing to try next, in both layouts.
 
 use leptos::prelude::*;
-use node::protocol::AdminRequest;
+use node::protocol::{AdminRequest, MessageAction};
+use page_protocol::Request;
 use raft_core::{Feature, NodeId, Standing};
 use story::Suggestion;
 use story::diagnosis::best_log;
@@ -62,6 +63,10 @@ fn carry_out(suggestion: Suggestion) {
         }
         Suggestion::ChangeSides => drop(app.change_sides()),
         Suggestion::RepairAll => links::repair_all(),
+        Suggestion::Release(message, to) => {
+            app.request(Request::Grab(to, message));
+            app.request(Request::AlterMessage(MessageAction::Release));
+        }
         Suggestion::Resume(id) => app.act(UserAction::SetPaused(id, false)),
         Suggestion::LengthenTimers(round_trip_ms) => {
             app.change_and_tell(&|settings| settings.fit_timers(round_trip_ms));

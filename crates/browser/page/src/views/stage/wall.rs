@@ -170,7 +170,9 @@ fn label(sides: &[Side], position: usize, count: usize) -> Option<Item> {
     };
     let (left, top) = (format!("{:.1}%", x * 100.0), format!("{:.1}%", y * 100.0 / ASPECT));
     let size = format!("{} of {}", voters.count, voters.all);
-    let (class, verdict) = if voters.is_enough() {
+    let (class, verdict) = if voters.is_enough() && 2 * voters.count <= voters.all {
+        ("side-size", "enough")
+    } else if voters.is_enough() {
         ("side-size", "a majority")
     } else {
         ("side-size few", "too few")

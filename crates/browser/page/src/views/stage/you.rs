@@ -27,8 +27,8 @@ const WIDTH: (f64, f64) = (0.43, 0.62);
 const MARGIN_PX: f64 = 44.0;
 /// The least width and height of the button, in pixels.
 const BUTTON_PX_MIN: i32 = 38;
-/// The most lines of tickets.
-const TICKETS_SHOWN: usize = 4;
+/// The most tickets. The style sheet piles up those in the middle.
+const TICKETS_SHOWN: usize = 12;
 /// A press that moves less than this is a click, in pixels.
 const CLICK_PX: f64 = 10.0;
 

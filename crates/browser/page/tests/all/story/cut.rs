@@ -1,6 +1,7 @@
 //! Calls on the two sides of a cut.
 
 use ftqueue::Label;
+use node::protocol::NodeEvent;
 use page::state::stage::queue_items::coming_queue;
 use raft_core::{Duration, Instant, NodeId};
 use story::{Act, Suggestion};
@@ -50,10 +51,16 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
         );
         assert!(story.starts_with(&start), "seed {seed}: {story}");
         assert!(
-            story.ends_with("on your side, 2 of 5 nodes are no majority."),
+            story.ends_with("on your side, 2 of 5 is no majority."),
             "seed {seed}: {story}"
         );
         assert_eq!(next(stage, old), Some(Suggestion::ChangeSides));
+        let all = stage.story().episodes();
+        let of_cut = all.iter().position(|it| it.title == "links cut").unwrap();
+        assert_eq!(
+            [of_cut - 1, of_cut].map(|it| story::requests::Passage::end_of_election(all, it)),
+            [of_cut - 1, of_cut + 1]
+        );
 
         push_beside(stage, other, 19);
         let story = told(stage);
@@ -74,7 +81,7 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
             .split_once("overwrites 7")
             .unwrap_or_else(|| panic!("seed {seed}: {story}"));
         assert!(
-            rest.contains("The new leader lacked 7. You sent it again."),
+            rest.contains("The new leader lacked 7. Your client resent it."),
             "seed {seed}: {story}"
         );
         assert!(
@@ -101,7 +108,7 @@ fn the_overwrite_is_also_told_if_the_repair_comes_before_the_second_push_is_done
         stage.act(repair(&stage.cluster));
         let story = told(stage);
         assert!(
-            story.contains("overwrites 7") && story.contains("You sent it again."),
+            story.contains("overwrites 7") && story.contains("Your client resent it."),
             "seed {seed}: {story}"
         );
         assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
@@ -158,9 +165,17 @@ fn the_retries_of_the_client_add_no_sentence_and_no_ticket() {
         let (old, _) = cut(stage);
         told(stage);
         push_beside(stage, old, 7);
-        let (first, tries) = (told(stage), stage.client_events.len());
+        let requests = |stage: &Stage| {
+            stage
+                .diary
+                .events
+                .iter()
+                .filter(|(.., event)| matches!(event, NodeEvent::Requested { .. }))
+                .count()
+        };
+        let (first, tries) = (told(stage), requests(stage));
         assert_eq!(told(stage), first);
-        assert!(stage.client_events.len() > tries);
+        assert!(requests(stage) > tries);
         assert_eq!(stage.live.journal.viewpoint(Instant::NEVER).tickets.len(), 1);
     });
 }

@@ -79,6 +79,7 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             isolation(&stage.cluster, node)
         }
         Suggestion::RepairAll => repair(&stage.cluster),
+        Suggestion::Release(message, to) => vec![Act::Message(message, to, node::protocol::MessageAction::Release)],
         Suggestion::Resume(id) => vec![Act::SetPaused(id, false)],
         Suggestion::AddNode | Suggestion::AddAnother(_) => {
             change(NodeId(stage.cluster.nodes().count() as u8 + 1), Standing::Voter)

@@ -178,7 +178,7 @@ fn a_push_that_stands_twice_in_the_logs_is_told_as_a_repeat() {
         let leader = stage.cluster.leader().unwrap();
         let is_repeat = |index| page::state::logs::entry::repeated(leader, raft_core::LogIndex(index)).is_some();
         let is_told = (last_action(stage.story()).sentences.iter())
-            .any(|told| told.claim.to_string() == "You sent 7 again, but it counts once. Your push is done.");
+            .any(|told| told.claim.to_string() == "Your client resent 7, but it counts once. Your push is done.");
         assert_eq!(is_told, (1..=leader.last_index().0).any(is_repeat));
         repeats += usize::from(is_told);
     });

@@ -177,7 +177,7 @@ fn a_push_survives_the_crash_of_its_leader_in_every_election() {
         // From before the leader has the entry until just before the first answer of a follower.
         stage.run(Duration(seed * 70));
         let story = crash_leader(&mut stage);
-        let endings = ["You sent 7 again", "already had 7", "lacked 7", "“push 7” is done"];
+        let endings = ["Your client resent 7", "already had 7", "lacked 7", "“push 7” is done"];
         assert!(
             endings.iter().any(|ending| story.contains(ending)),
             "seed {seed}: {story}"

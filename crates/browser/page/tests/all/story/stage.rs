@@ -153,10 +153,10 @@ impl<'a> Stage<'a> {
         let acts = Vec::from_iter(acts);
         acts.iter().for_each(|act| self.carry_out(act.clone()));
         for act in acts {
-            if let Act::Start(id) = act
+            if let Act::Start(id) | Act::SetPaused(id, _) | Act::FireTimer(id) = act
                 && self.diary.truth.present(id).is_none()
             {
-                // The node refuses to start.
+                // The node refuses to start, or a planned fault crashes it in its next step.
                 self.live
                     .take(self.page_now(), Input::Act(Author::Page, Act::Crash(id)));
             }

@@ -24,6 +24,12 @@ pub(super) fn contradiction(claim: &Claim, cluster: &Cluster, now: Instant) -> O
                     || matches!(status.claim.condition, Condition::PartlyShown(_)))
         }
         Claim::StillBelieves { node, .. } => word_at(node) == Some(CaptionClaim::Outdated),
+        // The wall has this number.
+        Claim::LeaderSplitOff { leader, count, .. }
+            if count != story::diagnosis::strength(cluster, &cluster.side_of(leader)).count =>
+        {
+            false
+        }
         Claim::LeaderSplitOff { leader, .. } | Claim::CannotCommit { leader, .. } => {
             !matches!(headline, Headline::Leads { leader: named, .. } if named == leader)
         }

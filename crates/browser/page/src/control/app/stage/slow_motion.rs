@@ -151,7 +151,15 @@ impl Surroundings for App {
     }
 
     fn has_call_in_line(&self) -> bool {
-        self.clients.borrow().has_one_in_line()
+        if !self.shows_past() {
+            return self.clients.borrow().has_one_in_line();
+        }
+        self.shown().sides().is_empty()
+            && self
+                .shown_journal()
+                .open_calls(self.shown_at())
+                .iter()
+                .any(|call| call.client.is_none())
     }
 
     fn do_others_wait(&self) -> bool {

@@ -127,6 +127,8 @@ pub enum Command {
 impl<S: Surroundings> Player<'_, S> {
     /// Carries out a command.
     pub fn command(self, command: Command) {
+        // A person who uses the player wants to read.
+        self.motion().clicks.take();
         if self.command_in_comparison(&command) {
             return;
         }

@@ -6,7 +6,8 @@ use story::cluster::Node;
 use story::{Episode, Place, Reader};
 
 use super::playhead::{Playhead, Replay};
-use super::{Player, Surroundings};
+use super::{Player, Present, Surroundings};
+use crate::state::stage::pace::Pace;
 
 /// The most wall milliseconds that count between two instants of a replay.
 const STEP_MS_MAX: f64 = 100.0;
@@ -61,6 +62,26 @@ impl<S: Surroundings> Player<'_, S> {
         }
     }
 
+    /// Lets the running replay jump to its next sentence, if that has a later instant.
+    pub(super) fn replay_from_next_sentence(self) -> Option<()> {
+        let replay = self
+            .replaying()
+            .filter(|it| !it.is_paused && !it.pacer.has_stills() && it.run == self.page.shown_run())?;
+        let (next, at) = self.page.shown_story().after(replay.reader.place())?;
+        (at > replay.asked && (replay.run != LIVE || at <= replay.until)).then(|| {
+            self.start_replay(
+                Place {
+                    told: next.told - 1,
+                    ..next
+                },
+                at,
+                replay.until,
+                replay.is_unasked,
+            );
+            self.set_origin(replay.origin);
+        })
+    }
+
     /// Replays what server processes have done at full speed since an instant.
     pub(super) fn replay_unasked(self, from: Instant) {
         let place = self.page.live_story().place_at(from);
@@ -70,7 +91,9 @@ impl<S: Surroundings> Player<'_, S> {
     }
 
     fn start_replay(self, place: Place, from: Instant, until: Instant, is_unasked: bool) {
-        self.motion().unseen_from.set(None);
+        if let Present::Unseen(_) = self.motion().present.get() {
+            self.motion().present.take();
+        }
         let before = self.page.shown().moment.as_ref().map(|moment| moment.at);
         let run = if is_unasked { LIVE } else { self.page.shown_run() };
         self.look_at_run(run, from);
@@ -164,6 +187,9 @@ impl<S: Surroundings> Player<'_, S> {
             replay.pacer.note_seen(replay.asked);
             let pace = if waits {
                 replay.pacer.hold(&self.page.shown(), replay.asked, None)
+            } else if self.page.has_call_in_line() && self.page.shown().leader().is_some() {
+                // As in the present, the opening of a session and of a queue is not slowed.
+                Pace::full(&self.page.settings())
             } else {
                 replay
                     .pacer

@@ -6,10 +6,11 @@ use story::journal::Author;
 use story::{Place, Reader, Sentence, Story, Tempo};
 
 use super::playhead::{Chosen, Playhead};
-use super::{Player, Surroundings};
+use super::{CAUGHT_UP_MS, ONLY_TURNS_MS, Player, Present, Surroundings};
 
-/// The longest wait at a sentence of the present while further calls wait in line, in wall milliseconds. The story must catch up.
-const IN_LINE_MS: f64 = 300.0;
+/// The longest waits while the story of the present must catch up, in wall milliseconds: at routine, and at a turn such as a new leader.
+const ROUTINE_MS: f64 = 200.0;
+const TURN_MS: f64 = 1_000.0;
 
 impl<S: Surroundings> Player<'_, S> {
     /// Returns the place of the shown sentence.
@@ -38,10 +39,8 @@ impl<S: Surroundings> Player<'_, S> {
 
     fn live_place(self) -> Option<Place> {
         let read = self
-            .motion()
-            .reader
-            .get()
-            .map(|reader| reader.place())
+            .slow()
+            .map(|slow| slow.reader.place())
             .filter(|place| place.episode > 0);
         read.or_else(|| self.page.live_story().place_at(Instant::NEVER))
     }
@@ -57,8 +56,8 @@ impl<S: Surroundings> Player<'_, S> {
         let tempo = self.page.shows_story().then_some(self.page.tempo());
         let wait_ms = |sentence: &Sentence| {
             let wait_ms = tempo.unwrap_or(Tempo::Quick).wait_ms(&self.page.wording(sentence));
-            let wait_ms = if until == Instant::NEVER && self.page.has_call_in_line() {
-                wait_ms.min(IN_LINE_MS)
+            let wait_ms = if until == Instant::NEVER {
+                wait_ms.min(self.live_wait_ms_max(sentence))
             } else {
                 wait_ms
             };
@@ -72,9 +71,21 @@ impl<S: Surroundings> Player<'_, S> {
         waits
     }
 
+    fn live_wait_ms_max(self, sentence: &Sentence) -> f64 {
+        match self.hurried_ms() {
+            None if !self.page.has_call_in_line() => f64::INFINITY,
+            Some(ms) if ms > CAUGHT_UP_MS => 0.0,
+            _ if sentence.claim.is_turn() => TURN_MS,
+            Some(ms) if ms > ONLY_TURNS_MS => 0.0,
+            _ => ROUTINE_MS,
+        }
+    }
+
     /// Goes on in the story of the present. Reports whether time must stand.
     pub(super) fn read_on(self) -> bool {
-        let (motion, is_paused) = (self.motion(), self.page.is_stopped());
+        let (Some(mut slow), is_paused) = (self.slow(), self.page.is_stopped()) else {
+            return false;
+        };
         // A new click means that the person has stopped reading the earlier sentences.
         let clicked = self
             .page
@@ -83,20 +94,21 @@ impl<S: Surroundings> Player<'_, S> {
             .iter()
             .rfind(|it| it.author == Some(Author::Person))
             .map(|it| it.number);
-        if let Some(episode) =
-            clicked.filter(|episode| motion.reader.get().is_some_and(|it| it.place().episode < *episode))
+        if let Some(episode) = clicked
+            && slow.reader.place().episode < episode
         {
-            motion.reader.set(Some(Reader::new(Place { episode, told: 0 })));
+            slow.reader = Reader::new(Place { episode, told: 0 });
         }
+        let before = slow.reader.place();
         // A pause keeps the sentence, but an action during the pause gets its first one.
-        let Some(mut reader) = motion.reader.get().filter(|it| !is_paused || it.place().told == 0) else {
+        if is_paused && before.told > 0 {
             return false;
-        };
-        let before = reader.place();
-        let is_step = is_paused || motion.stops_at_sentence.get();
-        let waits = self.read(&self.page.live_story(), &mut reader, Instant::NEVER, is_step);
-        motion.reader.set(Some(reader));
-        if reader.place() != before && motion.stops_at_sentence.take() {
+        }
+        let is_step = is_paused || slow.stops_at_sentence;
+        let waits = self.read(&self.page.live_story(), &mut slow.reader, Instant::NEVER, is_step);
+        let stops = slow.reader.place() != before && std::mem::take(&mut slow.stops_at_sentence);
+        self.motion().present.set(Present::Slow(slow));
+        if stops {
             self.page.set_stopped(true);
         }
         waits
@@ -104,13 +116,11 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Changes the reader of the shown sentence, if there is one.
     pub(super) fn with_reader(self, change: impl FnOnce(&mut Reader)) {
-        let motion = self.motion();
         if let Some(mut replay) = self.replaying() {
             change(&mut replay.reader);
             self.set_playhead(Playhead::Replaying(replay));
-        } else if let Some(mut reader) = motion.reader.get() {
-            change(&mut reader);
-            motion.reader.set(Some(reader));
+        } else {
+            self.with_slow(|slow| change(&mut slow.reader));
         }
     }
 
@@ -120,12 +130,15 @@ impl<S: Surroundings> Player<'_, S> {
     }
 
     pub(super) fn go_to_next_sentence(self) {
+        if self.replay_from_next_sentence().is_some() {
+            return;
+        }
         let slowed = self.slowed();
         if !self.is_looking_back() || slowed.is_some_and(|replay| !replay.is_paused) {
             self.with_reader(Reader::hurry);
             if slowed.is_some_and(|slowed| slowed.is_paused) {
-                self.with_pacer(|pacer| pacer.leave_still(self.page.now()));
-                self.motion().stops_at_sentence.set(true);
+                self.with_slow(|slow| slow.pacer.leave_still(self.page.now()));
+                self.with_slow(|slow| slow.stops_at_sentence = true);
                 self.page.set_stopped(false);
             }
             return;

@@ -41,7 +41,7 @@ pub trait Surroundings {
     fn has_processes(&self) -> bool;
     /// Returns when a person's read began, if one waits at the shown instant.
     fn read_since(&self) -> Option<Instant>;
-    /// Reports whether a call waits for an earlier one.
+    /// Reports whether a call waits for an earlier one or for its queue, at the shown instant.
     fn has_call_in_line(&self) -> bool;
     /// Reports whether a script or the load waits for an operation.
     fn do_others_wait(&self) -> bool;

@@ -1,15 +1,17 @@
-//! The player in the workbench, in challenges and in a what-if.
+//! The player in the workbench, in challenges, in a what-if, and under quick clicks.
 
 use lessons::Lesson;
 use page::state::stage::player::{Command, Surroundings};
 use page_protocol::{LearnRequest, LessonFile, Request, ToRecorder};
 use raft_core::{Features, NodeId, Role};
-use story::{Act, Tempo};
+use rand::SeedableRng;
+use story::{Act, Suggestion, Tempo};
 use trace::UserAction;
 
 use super::simulated_page::Page;
-use crate::story::golden::calm;
-use crate::story::stage::{Sight, Stage};
+use crate::story::golden::{calm, follow};
+use crate::story::stage::{Sight, Stage, isolation, repair, start_all};
+use crate::story::{Dice, reading::push, slow_motion::REST};
 
 const FRAME_MS: f64 = 25.0;
 
@@ -151,4 +153,74 @@ fn the_commands_of_the_player_move_through_a_what_if() {
     assert_eq!(after(Command::Previous, 100.0), Some((0, false)));
     assert_eq!(after(Command::Skip, 100.0), Some((3, false)));
     assert_eq!(after(Command::ShowPresent, 100.0), None);
+}
+
+fn with_an_item(seed: u64, test: impl FnOnce(&Page)) {
+    let mut scenario = calm(5, Features::default());
+    scenario.settings.seed = seed;
+    let mut stage = Stage::new(&scenario, Sight::default());
+    stage.run(REST);
+    follow(&mut stage, &Suggestion::Push);
+    test(&Page::new(stage, false));
+}
+
+#[test]
+fn the_story_catches_up_within_ten_seconds_after_ten_clicks_in_ten_seconds() {
+    let mut seconds = Vec::new();
+    for seed in 0..sweep::size(4, 100) {
+        let mut dice = Dice(SeedableRng::seed_from_u64(seed));
+        with_an_item(seed, |page| {
+            for item in 0..10 {
+                wait(page, 1_000.0);
+                let choice = dice.below(8);
+                page.act(&|cluster| {
+                    let leader = cluster.leader().map(|leader| leader.id);
+                    let acts = match (choice, leader) {
+                        (0, Some(id)) => vec![Act::Crash(id)],
+                        (1, Some(id)) => isolation(cluster, id),
+                        (2, _) => start_all(cluster),
+                        (3, _) => repair(cluster),
+                        _ => Vec::new(),
+                    };
+                    if acts.is_empty() { push(item).to_vec() } else { acts }
+                });
+            }
+            let (clicked, earlier, mut turn) = (page.wall_ms(), page.player().shown_place(), None);
+            while page.player().slowed().is_some() && page.wall_ms() - clicked < 60_000.0 {
+                page.frame(FRAME_MS);
+                let place = page.player().shown_place().unwrap();
+                if let Some((_, since)) = turn.take_if(|(shown, _)| *shown != place) {
+                    assert!(page.wall_ms() - since >= 900.0, "seed {seed}: a turn is hardly seen");
+                }
+                if Some(place) > earlier
+                    && page
+                        .live_story()
+                        .sentence(place)
+                        .is_some_and(|told| told.claim.is_turn())
+                {
+                    turn.get_or_insert((place, page.wall_ms()));
+                }
+            }
+            seconds.push((page.wall_ms() - clicked) / 1e3);
+        });
+    }
+    println!("at most {} s", seconds.iter().copied().fold(0.0, f64::max));
+    assert!(seconds.iter().all(|took| *took <= 10.0), "{seconds:?}");
+}
+
+#[test]
+fn next_shows_the_next_sentence_at_once_while_a_replay_plays() {
+    with_an_item(0, |page| {
+        page.tempo.set(Tempo::Full);
+        page.act(&|cluster| vec![Act::Crash(cluster.leader().unwrap().id)]);
+        wait(page, 2_000.0);
+        page.tempo.set(Tempo::Reading);
+        let episode = page.live_story().episodes().last().unwrap().clone();
+        page.player().command(Command::Replay(episode.number));
+        for told in 1..=episode.sentences.len() {
+            wait(page, 200.0);
+            assert_eq!(page.player().shown_place().unwrap().told, told);
+            page.player().command(Command::Next);
+        }
+    });
 }
