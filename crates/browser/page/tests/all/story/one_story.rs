@@ -135,8 +135,9 @@ fn screens(stage: &Stage, tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Ve
             "{told:?}"
         );
         format!(
-            "{} {}: {} | {} | {:?} | {queue:?} | {:?}",
+            "{} {:x} {}: {} | {} | {:?} | {queue:?} | {:?}",
             told.at.0,
+            still.shown.hash,
             episode.heading,
             told.claim,
             headline(&cluster),

@@ -12,7 +12,7 @@ use trace::tape::{NodeSegment, Origin, TapeSegment};
 
 use super::states::ShortState;
 
-/// The most steps in one segment.
+/// The most steps in one segment, apart from a last flush. That has no instant, so a tape would date it by the next input if it began a segment.
 const SEGMENT_STEPS_MAX: usize = 64;
 /// How many frames of a link are remembered. An older one is stored whole.
 const FRAMES_MAX: usize = 64;
@@ -254,8 +254,9 @@ impl Inputs {
                 .take(id, turn, at, || states.next().map(ShortState::bytes))
                 .filter(|_| replay.bytes <= bytes_max)?;
             let own = all.entry(id).or_default();
+            let room = SEGMENT_STEPS_MAX + usize::from(matches!(turn, Turn::Flush));
             match (own.last_mut().map(|last| &mut last.segment), &mut next.segment) {
-                (Some(TapeSegment::Steps(earlier)), TapeSegment::Steps(step)) if earlier.len() < SEGMENT_STEPS_MAX => {
+                (Some(TapeSegment::Steps(earlier)), TapeSegment::Steps(step)) if earlier.len() < room => {
                     earlier.append(step)
                 }
                 _ => own.push(next),
@@ -278,4 +279,36 @@ fn single_steps(segments: impl Iterator<Item = NodeSegment>) -> BTreeMap<NodeId,
             .extend(single.into_iter().map(|segment| NodeSegment { node, boot, segment }));
     }
     all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flush_stays_in_the_segment_of_its_input() {
+        let scenario = sim::Scenario::drawn(0, test_kit::runs::with_every_fault(3, 1, 1));
+        let world = sim::World::watched(&scenario).unwrap();
+        let node = world.nodes().next().unwrap();
+        for inputs_a_flush in 1..=8 {
+            let turn = |us| {
+                vec![Step::Take(Instant(us), NodeInput::Tick); inputs_a_flush]
+                    .into_iter()
+                    .chain([Step::Flush])
+            };
+            let began = TapeSegment::Began {
+                origin: Origin::State(node.save()),
+                at: Instant(0),
+            };
+            let segments = [began, TapeSegment::Steps((1..200).flat_map(turn).collect())];
+            let inputs = Inputs::of(segments.into_iter().map(|segment| NodeSegment {
+                node: node.view().id,
+                boot: 1,
+                segment,
+            }));
+            for read in &inputs.unwrap().segments(usize::MAX).unwrap()[1..] {
+                assert!(matches!(&read.segment, TapeSegment::Steps(steps) if steps[0] != Step::Flush));
+            }
+        }
+    }
 }
