@@ -101,7 +101,8 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
         set_pace(page, "quick");
     }
     press("[data-do=push]");
-    assert!(story_of(page, "42").contains("42 joins the queue"));
+    let story = story_of(page, "42");
+    assert!(story.contains("42 joins the queue"), "{story}");
 
     page.eval(
         "window.said = [];

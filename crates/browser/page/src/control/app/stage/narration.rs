@@ -29,11 +29,12 @@ pub(crate) struct Narration {
     pub(in crate::control::app) code: Cell<Option<StoryCode>>,
 }
 
-/// Set when the views exist. A direct call would make the whole story part of the first download.
+/// Set when the views exist. A direct call would make the story and its player part of the first download.
 #[derive(Clone, Copy)]
 pub(in crate::control::app) struct StoryCode {
     take: fn(&App, Instant, Input),
     update: fn(&App),
+    pace_request: fn(&App, Instant),
     /// Returns a sentence in the page's language.
     pub(in crate::control::app) wording: fn(&Sentence) -> String,
 }
@@ -51,6 +52,7 @@ impl App {
         self.narration.code.set(Some(StoryCode {
             take: App::take_input,
             update: App::update_story,
+            pace_request: |app, at| app.player().pace_request(at),
             wording,
         }));
         self.update_story();
@@ -133,6 +135,13 @@ impl App {
     pub(in crate::control::app) fn tell_reports(&self) {
         if let Some(code) = self.narration.code.get() {
             (code.update)(self);
+        }
+    }
+
+    /// Tells the player that a client has sent a request. Before the story has started, time is never slow.
+    pub(in crate::control::app) fn pace_request(&self, at: Instant) {
+        if let Some(code) = self.narration.code.get() {
+            (code.pace_request)(self, at);
         }
     }
 

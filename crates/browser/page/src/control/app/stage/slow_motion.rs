@@ -37,7 +37,6 @@ forward! {
     fn is_time_held() -> bool;
     fn begin_action() -> bool;
     fn begin_slow_motion(at: Instant);
-    fn pace_request(at: Instant);
     fn pace_frame();
     fn follow_story();
     fn run_freely();
