@@ -155,13 +155,13 @@ impl App {
     /// Schedules the next frame, with a pause if the last one was expensive. The browser's own part is most of its
     /// cost.
     fn draw_next(&self, took_ms: f64, moving: bool) {
-        // In slow motion, the nodes have time to spare.
-        if self.slowed().is_some() {
+        // In slow motion, the nodes have time to spare. But a call in line runs at full speed, and its answers must get through.
+        let is_slow = self.rate() < SLOW_RATE;
+        if self.slowed().is_some() && (is_slow || !self.clients.borrow().has_one_in_line()) {
             return browser::next_frame(|| app().draw());
         }
         let is_idle = self.clients.borrow().are_idle();
         let (times, rest_ms_max) = if is_idle { REST } else { REST_WHILE_CLIENTS_WAIT };
-        let is_slow = self.rate() < SLOW_RATE;
         let rest_ms_min = if moving && !is_slow {
             MOVING_FRAME_MS - took_ms
         } else {

@@ -199,6 +199,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
             // Time may run at full speed for the calls before this one. The nodes must be slow before they get the request.
             if !self.slow().is_some_and(|slow| slow.is_held) && self.decide_pace().is_some_and(|(_, is_new)| is_new) {
                 self.page.run_unless_awaiting();
+                self.page.show_controls();
             }
             self.page.schedule_tick(0.0);
         }

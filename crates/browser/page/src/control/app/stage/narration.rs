@@ -18,6 +18,8 @@ use crate::state::stage::live_story::{Input, LiveStory};
 
 /// How often a story that waits is looked at while no node reports anything, in wall milliseconds.
 const LOOK_MS: f64 = 25.0;
+/// The least wall milliseconds between two of its roll calls at full speed. More answers than that would swamp a busy page.
+const ROLL_CALL_MS: f64 = 100.0;
 
 /// The story of the live run.
 #[derive(Default)]
@@ -26,6 +28,8 @@ pub(crate) struct Narration {
     /// What has happened before the views have loaded.
     early: RefCell<Vec<(Instant, Input)>>,
     look: Alarm,
+    /// The wall time of the last roll call, in milliseconds.
+    called_wall_ms: Cell<f64>,
     pub(in crate::control::app) code: Cell<Option<StoryCode>>,
 }
 
@@ -220,7 +224,12 @@ impl App {
             let live = self.narration.live.borrow();
             (live.teller.awaited(), live.roll_call(now))
         };
-        if let Some(since) = roll_call {
+        let (called, wall_ms) = (&self.narration.called_wall_ms, browser::wall_ms());
+        let is_fast = self.rate() >= 1.0 && !self.clock.borrow().stands();
+        if let Some(since) = roll_call
+            && (!is_fast || wall_ms - called.get() >= ROLL_CALL_MS)
+        {
+            called.set(wall_ms);
             self.fleet.borrow().call_roll(since);
         }
         if awaited == Some(now) && self.signals.stopped.get_untracked() && self.live_story().is_open() {
