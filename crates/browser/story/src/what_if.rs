@@ -211,6 +211,7 @@ impl Ending {
             _ => None,
         };
         let leader = match (real.leader, other.leader) {
+            (Some((was, _)), _) if other.rival == Some(was) && real.rival.is_none() => None,
             (Some((was, _)), Some((now, _))) if was != now => Some(format!("{now} leads instead of {was}.")),
             (Some((_, was)), Some((node, now))) if was != now => {
                 Some(format!("{node} leads in {now} instead of {was}."))
@@ -334,5 +335,32 @@ impl fmt::Display for Hindrance {
                 "The log of {node} is good enough, but being first does not make it the leader here."
             ),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_leader_that_still_leads_beside_another_is_not_called_replaced() {
+        let led_by = |id, rival| Outcome {
+            leader: Some((NodeId(id), Term(2))),
+            rival,
+            queues: None,
+            violation: None,
+            lost: None,
+            waiting: None,
+            is_judged: false,
+        };
+        let ending = Ending {
+            real: led_by(1, None),
+            other: led_by(2, Some(NodeId(1))),
+        };
+        assert_eq!(
+            ending.differences(),
+            ["Node 2 and Node 1 both lead, and both can commit."]
+        );
+        assert_eq!(ending.common(), None);
     }
 }
