@@ -32,6 +32,9 @@ const BETWEEN_STILLS: f64 = 3.0;
 /// In a replay, the fastest message in flight takes at most so many times [`FLIGHT_MS`].
 const REPLAYED_FLIGHTS_MAX: f64 = 2.0;
 
+/// How far a stretch at full speed may be ahead of the reports that the page has read. It is less than a client waits for an answer.
+const LEAD: Duration = Duration::from_millis(150);
+
 /// How time runs until [`Pacer::pace`] is called again.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Pace {
@@ -49,6 +52,16 @@ pub struct Pace {
 }
 
 impl Pace {
+    /// Returns full speed for as long as the page keeps up with the reports. A busy page would else read each answer after its client has
+    /// given up on it.
+    pub fn following(settings: &Settings, now: Instant, reported: Instant) -> Pace {
+        Pace {
+            until: Some(now.max(reported + LEAD)),
+            unseen: (now.since(reported).0 > LEAD.0 / 2).then_some(reported + Duration(1)),
+            ..Pace::full(settings)
+        }
+    }
+
     /// Returns the pace without slow motion.
     pub fn full(settings: &Settings) -> Pace {
         Pace {
@@ -266,6 +279,19 @@ mod tests {
         );
         pacer.note_seen(now);
         100.0 / pacer.pace(cluster, now, 2.0 * FIRST_LOOK_MS, None).rate
+    }
+
+    #[test]
+    fn full_speed_waits_for_a_page_that_is_behind_the_reports() {
+        let pace = |now| Pace::following(&Settings::default(), Instant(now), Instant(0));
+        assert_eq!(
+            [0, 100_000, 900_000].map(|now| pace(now).until.unwrap().0),
+            [LEAD.0, LEAD.0, 900_000]
+        );
+        assert_eq!(
+            [0, 100_000, 900_000].map(|now| pace(now).unseen.is_some()),
+            [false, true, true]
+        );
     }
 
     #[test]

@@ -237,7 +237,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
         })?;
         // Of quick clicks on Push, only the last is slowed.
         if (cluster.leader().is_some() && self.page.has_call_in_line()) || self.hurried_ms() > Some(ONLY_TURNS_MS) {
-            pace = Pace::full(&self.page.settings());
+            pace = Pace::following(&self.page.settings(), now, self.page.reported_until());
         }
         self.with_slow(|slow| (pace, slow.pace.replace(pace) != Some(pace)))
     }
