@@ -420,7 +420,7 @@ fn a_what_if_of_a_link_continues_a_push_from_before_the_link() {
         .map(ToString::to_string)
         .collect();
     assert!(
-        told.contains("is done") && !told.contains("The client") && !told.contains("A client"),
+        told.contains("is done") && !told.replace("Your client", "").contains("client"),
         "{told}"
     );
 }

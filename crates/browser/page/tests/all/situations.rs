@@ -1,4 +1,4 @@
-//! Situations of the gallery, step by step: a recorder plays them, and the page's state describes what it reports.
+//! Situations of the gallery, step by step: a recorder builds them, and the page's state describes what it reports.
 
 use page::state::learn::variant::Variant;
 use page::state::ring::availability::availability;

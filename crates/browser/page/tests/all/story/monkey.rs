@@ -342,6 +342,7 @@ impl Monkey<'_> {
             self.goal = (!player.shows_other_end()).then(|| self.goal_of_shown_run());
         }
         player.command(Command::PlayOrPause);
+        assert!(!player.is_gliding(), "the stage plays by its story");
     }
 
     /// Returns how long it can take to play the shown story and the live one from an instant on, in wall milliseconds.

@@ -83,6 +83,20 @@ fn play_continues_a_situation_and_its_branch_until_a_person_looks_elsewhere() {
 }
 
 #[test]
+fn play_moves_by_exactly_the_wall_time_that_has_passed() {
+    with_lesson("split-vote", None, |page, _| {
+        let from = page.shown_at();
+        page.player().command(Command::PlayOrPause);
+        // The move goes to the recorder and back in frames that take no time.
+        for ms in [400.0, 0.0, 0.0] {
+            page.frame(ms);
+        }
+        assert_eq!(page.shown_at().since(from).0, 400_000);
+        assert!(page.player().plays_past());
+    });
+}
+
+#[test]
 fn a_solved_challenge_shows_the_entry_for_a_while_before_it_is_erased() {
     with_lesson("erase-an-entry", None, |page, lesson| {
         let (actions, _) = lessons::model_solution(lesson, &lesson.steps[0], lesson.setup.seed).unwrap();
