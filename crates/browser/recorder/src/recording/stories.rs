@@ -20,7 +20,7 @@ use crate::run::{GOES_ON, Run};
 
 /// The most bytes of recorded inputs that the recorder replays for a story. The story of a longer run begins later.
 const TOLD_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// The most bytes that it replays for the file of a visit. This can be more, because a branch is told again after each action.
+/// The most bytes that the recorder replays for the story of a saved visit. It tells a file only once, so it can afford a higher limit.
 const VISIT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The most episodes that are sent: the last ones.
 const EPISODES_MAX: usize = 60;
