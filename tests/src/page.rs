@@ -442,11 +442,34 @@ impl Page {
         });
     }
 
-    /// Chooses an item of a node's menu.
+    /// Opens the card of a node, with all of its actions.
     #[track_caller]
-    pub fn choose(&self, node: u8, item: &str) {
-        self.click_named(&format!("Menu of Node {node}"));
-        self.click_text(&format!("#menu-{node} [role=menuitem]"), item);
+    pub fn open_card(&self, node: u8) {
+        self.click_named(&format!("Card of Node {node}"));
+        self.unfold_card(node);
+    }
+
+    /// Waits for the card of a node, and shows all of its actions.
+    #[track_caller]
+    pub fn unfold_card(&self, node: u8) {
+        self.shows_within(20.0, "#inside h3", &format!("Node {node},"));
+        if self.eval("return document.querySelector('[data-do=more-actions]').ariaExpanded") == "false" {
+            self.click("[data-do=more-actions]");
+        }
+    }
+
+    /// Chooses an action on the card of a node, and closes the card.
+    #[track_caller]
+    pub fn choose(&self, node: u8, action: &str) {
+        self.open_card(node);
+        self.press_on_card(action);
+    }
+
+    /// Presses a button of the open card, and closes the card. The action may have opened a dialog above it.
+    #[track_caller]
+    pub fn press_on_card(&self, action: &str) {
+        self.click_text("#inside .card-actions button", action);
+        self.eval("document.querySelector('#inside:not([hidden]) [data-do=close-card]')?.click(); await new Promise((done) => setTimeout(done))");
     }
 
     /// Types into the element for this selector.

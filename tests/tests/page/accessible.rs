@@ -43,7 +43,7 @@ fn nothing_serious_is_found_in_any_mode() {
             page.crash(1);
             well("live");
             look(page, now_us(page) - 300_000);
-            page.eval("document.querySelector('[aria-controls=inspector]').click()");
+            page.eval("document.querySelector('[aria-controls=inside]').click()");
             well("in the past");
             page.eval("document.querySelector('[data-node=\"3\"]').click()");
             page.shows_within(10.0, ".mode", "Branch");

@@ -10,7 +10,7 @@ use crate::time::{past, recorded_leader};
 
 /// Opens the dialog, and waits until it has the values of the shown instant.
 fn opens(page: &Page, node: u8) {
-    page.choose(node, "Inspect");
+    page.open_card(node);
     page.click("[aria-controls=future]");
     page.click("[data-do=alter-run]");
     says(page, "#alter-dialog", "Cut the tail of a log");

@@ -58,45 +58,48 @@ fn names_that_others_rely_on(page: &Page) {
     for (role, name) in [("textbox", "Command"), ("log", "Results"), ("slider", "Timeline")] {
         assert_eq!(page.role_of(name), role, "{name}");
     }
-    let mut menus: Vec<String> = page.names("button[aria-haspopup=menu]");
-    menus.sort();
+    let mut cards: Vec<String> = page.names(".node-more");
+    cards.sort();
     assert_eq!(
-        menus,
+        cards,
         [
-            "Menu of Node 1",
-            "Menu of Node 2",
-            "Menu of Node 3",
-            "Menu of Node 4",
-            "Menu of Node 5"
+            "Card of Node 1",
+            "Card of Node 2",
+            "Card of Node 3",
+            "Card of Node 4",
+            "Card of Node 5"
         ]
     );
     let links = page.names("button.link");
     assert_eq!(links.len(), 10);
     assert!(links.contains(&"Link Node 2 – Node 5, open".to_owned()), "{links:?}");
-    let menu =
-        page.eval("return [...document.querySelectorAll('#menu-3 [role=menuitem]')].map((e) => e.textContent.trim())");
+    page.open_card(3);
+    let actions = page
+        .eval("return [...document.querySelectorAll('#inside .card-actions button')].map((e) => e.textContent.trim())");
     let items = serde_json::json!([
         "Crash",
         "Pause",
         "Isolate",
-        "Make deaf",
         "Fire its timer",
+        "More",
+        "Make deaf",
         "Wipe disk…",
         "Add node",
         "Remove",
         "Make leader",
         "Make learner",
         "Rules",
-        "Inspect",
         "Download state",
-        "Download activity log"
+        "Download activity log",
+        "Its last entry"
     ]);
-    assert_eq!(menu, items);
+    assert_eq!(actions, items);
     let unnamed = page.eval(
         "return [...document.querySelectorAll('button, input, select')]
            .filter((e) => !e.closest('[hidden]') && !e.getAttribute('aria-label') && !e.labels?.length && !e.textContent.trim()).map((e) => e.outerHTML)",
     );
     assert_eq!(unnamed, serde_json::json!([]), "everything that can be used has a name");
+    page.click("[data-do=close-card]");
 }
 
 fn a_click_crashes_and_another_restarts(page: &Page) {

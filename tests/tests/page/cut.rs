@@ -39,7 +39,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
         says(page, ".tickets", "push");
 
         // In a branch, the push that waits stays on its side.
-        page.eval("[...document.querySelectorAll('.episode button')].find((it) => it.innerText.includes('cannot commit')).click()");
+        page.eval("[...document.querySelectorAll('.episode [data-at]')].find((it) => it.innerText.includes('cannot commit')).click()");
         says(page, ".pace-state", "An earlier instant");
         page.click(&format!("[data-node='{other}']"));
         story_of(page, "You crashed");
@@ -119,7 +119,7 @@ fn the_instant_of_a_cut_has_the_whole_wall_although_a_node_learns_of_it_late() {
              await Promise.all(workers.slice(1).map(answer));",
             );
             says(page, ".sentence", "The network is cut.");
-            let sides = "[...document.querySelectorAll('.episode button')].findLast((it) => it.textContent.includes('is cut')).click();
+            let sides = "[...document.querySelectorAll('.episode [data-at]')].findLast((it) => it.textContent.includes('is cut')).click();
             for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
             return document.querySelector('.pace-state').textContent.includes('earlier')
               && [...document.querySelectorAll('.side-size')].filter((it) => it.checkVisibility()).length;";

@@ -35,11 +35,11 @@ fn words_and_marks_explain_themselves_on_hover_tap_and_focus() {
         page.shows_within(20.0, POPOVER, "changes nothing");
         point(page, "mouse", &["pointermove"], ".timeline-view canvas", (1_000, -55));
         page.shows_within(20.0, POPOVER, "I am still here");
-        let covers_inspector = page.eval(
+        let covers_card = page.eval(
             "const box = (selector) => document.querySelector(selector).getBoundingClientRect();
              return box('#word-popover').right > box('.panel.side').left",
         );
-        assert_eq!(covers_inspector, false);
+        assert_eq!(covers_card, false);
         point(page, "touch", &["pointerdown", "pointerup"], ".cluster h2", (25, 16));
         page.shows_within(20.0, POPOVER, "Several computers");
         page.press(ESCAPE);

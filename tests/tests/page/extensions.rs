@@ -97,7 +97,7 @@ fn slow_disks_stretch_the_timeouts_visibly() {
     drive_site(&Site::with_worker_script("stretching", script), "?nodes=3", |page| {
         let leader = page.leader_within(60.0);
         says(page, ".ring-stage", "×");
-        page.choose(leader, "Inspect");
-        says(page, ".inspector", "timeout factor");
+        page.open_card(leader);
+        says(page, "#inside", "timeout factor");
     });
 }

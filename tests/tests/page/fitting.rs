@@ -109,9 +109,10 @@ fn a_large_minimum_font_cuts_nothing() {
         page.resize(1440, 900);
         recorder_is_there(page);
         page.value_of("create_queue 7");
-        page.shows_within(20.0, ".why", "Select an entry");
+        page.click("[aria-controls=inside]");
+        page.shows_within(20.0, "#inside", "Select an entry");
         assert_eq!(page.eval("return getComputedStyle(document.body).fontSize"), "18px");
-        is_whole(page, ".status, .mode, .why");
+        is_whole(page, ".status, .mode, #inside .card-head, #inside .card-actions");
         labels_are_apart(page);
     });
 }

@@ -108,10 +108,10 @@ fn the_size_of_a_log_is_told_and_shown(page: &Page) {
     let before = bytes();
     new_queue(page);
     wait_until(5.0, "a longer log", || bytes() > before);
-    page.choose(1, "Inspect");
-    wait_until(10.0, "its size in the inspector", || {
+    page.open_card(1);
+    wait_until(10.0, "its size in the card", || {
         let size = format!("{} bytes", bytes());
-        page.text(".inspector .durable").contains(&size)
+        page.text("#inside .node-details").contains(&size)
     });
 }
 

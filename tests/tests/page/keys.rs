@@ -100,11 +100,11 @@ fn digits_crash_nobody_from_elsewhere(page: &Page) {
         page.eval("return document.querySelector('[aria-label=Command]').value"),
         "push 1 3"
     );
-    // Digits in a menu do nothing either.
-    page.click_named("Menu of Node 1");
+    // Digits on a card do nothing either.
+    page.open_card(1);
     page.press("2");
     nothing_happens(page, &before);
-    page.press(ESCAPE); // This closes the menu.
+    page.press(ESCAPE); // This closes the card.
     page.click("[aria-label=Command]");
     page.press(ESCAPE); // This empties the command line.
 }

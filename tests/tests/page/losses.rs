@@ -27,7 +27,8 @@ fn is_checked(page: &Page) {
 /// Wipes the disk of a node in either layout, and waits until it is empty.
 fn wipe(page: &Page, id: u8) {
     page.right_click(&format!("[aria-label^='Node {id},']"));
-    page.click_text(&format!("#menu-{id} [role=menuitem]"), "Wipe disk…");
+    page.unfold_card(id);
+    page.press_on_card("Wipe disk…");
     page.click_text("dialog[open] button", "Wipe disk");
     wait_until(20.0, "the disk is empty", || page.status().node(id).term == 0);
 }

@@ -194,9 +194,9 @@ fn on_a_phone_a_change_is_refused_waits_and_is_cancelled() {
         page.tap("[data-do=cancel-change]");
         page.restart(1);
         becomes(page, 3, "removed");
-        page.tap("[aria-label='Menu of Node 3']");
-        page.find("#menu-3:popover-open");
-        is_whole(page, "#menu-3");
+        page.tap("[aria-label='Card of Node 3']");
+        page.unfold_card(3);
+        is_whole(page, "#inside .card-actions");
     });
 }
 
@@ -216,7 +216,7 @@ fn fifteen_nodes_run_and_no_panel_moves_for_them() {
         has_voters(page, &(1..=15).collect::<Vec<_>>());
         assert_eq!(panels(), before);
         page.value_of("create_queue 7");
-        let covered = "return [...document.querySelectorAll('.node, .menu-button, .add-node')].filter((it) => {
+        let covered = "return [...document.querySelectorAll('.node, .node-more, .add-node')].filter((it) => {
               const { x, y, width, height } = it.getBoundingClientRect();
               return !it.contains(document.elementFromPoint(x + width / 2, y + height / 2));
             }).map((it) => it.ariaLabel)";

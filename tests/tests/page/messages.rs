@@ -10,30 +10,32 @@ use crate::time::says;
 /// clicks.
 const GRAB: &str = "
     const stage = document.querySelector('.ring-stage');
-    const menu = document.querySelector('#message-menu');
+    const card = document.querySelector('#inside');
     const { left, top, width, height } = stage.getBoundingClientRect();
     for (let tries = 0; tries < 500; tries++) {
       for (let x = 0.1; x < 0.9; x += 0.03) for (let y = 0.1; y < 0.9; y += 0.03) {
         const at = { clientX: left + x * width, clientY: top + y * height, bubbles: true, cancelable: true, detail: 1 };
         const target = stage.querySelector('canvas');
-        target.dispatchEvent(new MouseEvent('click', at));
-        if (menu.matches(':popover-open')) return true;
+        if (target.dispatchEvent(new MouseEvent('click', at))) continue;
+            await ftqueue.timings();
+            await new Promise(requestAnimationFrame);
+            return !card.hidden;
       }
       await new Promise(requestAnimationFrame);
     }
     return false;";
 
-/// A message may have arrived by the time of the click. The menu then says so, and another one is tried.
+/// A message may have arrived by the time of the click. Its card then says so, and another one is tried.
 fn grabs(page: &Page) {
     eventually(30.0, "a message that is still in flight", || {
         assert_eq!(page.eval(GRAB), Value::Bool(true), "there is a message on the ring");
-        let said = eventually(5.0, "the text of the menu", || {
-            Some(page.text("#message-menu")).filter(|text| !text.is_empty())
+        let said = eventually(20.0, "the fields of the message", || {
+            Some(page.text("#inside")).filter(|text| text.contains("the sender’s term"))
         });
         if said.contains("Drop it") {
             return Some(());
         }
-        page.eval("document.querySelector('#message-menu').hidePopover()");
+        page.click("[data-do=close-card]");
         page.click_named("Play");
         None
     });
@@ -48,10 +50,10 @@ fn a_message_of_the_present_is_grabbed_and_dropped() {
         page.eval("const speed = document.querySelector('[aria-label=Speed]'); speed.value = -1.7; speed.dispatchEvent(new Event('input', { bubbles: true }))");
         grabs(page);
         page.find("[aria-label=Play]"); // Time is stopped while it is selected.
-        page.click_text("#message-menu button", "Drop it");
+        page.click_text("#inside button", "Drop it");
         page.click_named("Play");
         says(page, "search", "drop a message");
-        page.shows_within(10.0, ".inspector", "drop a message");
+        page.shows_within(10.0, "#inside", "drop a message");
     });
 }
 
@@ -112,15 +114,15 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
             "the present is shown"
         );
         let offered = eventually(5.0, "the actions on the message", || {
-            Some(page.text(".inspector")).filter(|text| text.contains("Drop it"))
+            Some(page.text("#inside")).filter(|text| text.contains("Drop it"))
         });
         assert!(offered.contains("Hold it"), "{offered}");
         page.click("[data-do='operate drop']");
         wait_until(5.0, "the message is gone, while time is stopped", || {
-            !page.text(".inspector").contains("Drop it")
+            !page.text("#inside").contains("Drop it")
         });
         page.click_named("Play");
         says(page, "search", "drop a message");
-        page.shows_within(10.0, ".inspector", "drop a message");
+        page.shows_within(10.0, "#inside", "drop a message");
     });
 }

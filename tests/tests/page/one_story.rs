@@ -12,12 +12,12 @@ use crate::what_if::link_to_last_episode;
 /// Goes to each sentence of the story, and returns what the stage shows there.
 fn screens(page: &Page) -> Vec<String> {
     let count = page
-        .eval("return document.querySelectorAll('.episode button').length")
+        .eval("return document.querySelectorAll('.episode [data-at]').length")
         .as_u64()
         .unwrap();
     let screen = |position| {
         page.eval(&format!(
-        "const button = document.querySelectorAll('.episode button')[{position}];
+        "const button = document.querySelectorAll('.episode [data-at]')[{position}];
          button.click();
          let past;
          while ((past = await ftqueue.past())?.at_us !== +button.dataset.at) await new Promise(requestAnimationFrame);
@@ -40,8 +40,9 @@ fn compare(page: &Page, name: &str) {
     page.click("[data-do='make file']");
     let (file, live) = (downloaded(&folder, ".ftqr"), screens(page));
     page.click("[data-do=back-to-now]");
-    let has_story =
-        || page.eval("return (await ftqueue.past())?.run > 0 && !!document.querySelector('.episode button')") == true;
+    let has_story = || {
+        page.eval("return (await ftqueue.past())?.run > 0 && !!document.querySelector('.episode [data-at]')") == true
+    };
 
     opens(page, "run.ftqr", &file);
     says(page, ".pace-state", "A recorded run");

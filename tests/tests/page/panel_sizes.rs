@@ -13,7 +13,7 @@ fn sizes(page: &Page) -> Value {
         "return [...document.querySelectorAll('main > *, section[aria-label], .top > :not(.circumstances)')].filter((e) => e.offsetParent).map((e) => {
            const { x, y, width, height } = e.getBoundingClientRect();
            return `${e.getAttribute('aria-label') ?? e.className}: ${[x, y, width, height].map(Math.round)}`;
-         }).filter((text) => !text.startsWith('Console') && !text.startsWith('Inspector'))",
+         }).filter((text) => !text.startsWith('Console') && !text.startsWith('Inside'))",
     )
 }
 
@@ -39,7 +39,7 @@ fn no_panel_moves_whatever_happens() {
                 page.restart(id);
             }
             page.leader_within(10.0);
-            page.choose(leader, "Inspect");
+            page.open_card(leader);
             same("with a node inspected");
             look(page, now_us(page) - 300_000);
             same("in the past");

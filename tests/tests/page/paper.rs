@@ -1,4 +1,4 @@
-//! The tab with the rules of the paper, and the inspector's account of an election.
+//! The tab with the rules of the paper, and the card's account of an election.
 
 use tests::{Page, drive, eventually, wait_until};
 
@@ -24,7 +24,7 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants(page: &Page) {
     let first = page.leader_within(20.0);
     page.crash(first);
     page.other_leader_within(20.0, first);
-    page.click("[aria-controls=inspector]");
+    page.click("[aria-controls=inside]");
     says(".losers", &format!("Node {first} had crashed."));
     page.click("[aria-controls=paper]");
     says("[data-line=leader-heartbeat][data-lit=now] b", "Node");
@@ -61,7 +61,7 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants(page: &Page) {
     says("[data-do=show-code]", "install");
     says(".paper-stepper", "Not used in this run. Try this:Crash a follower");
     page.type_into("[aria-controls=paper]", LEFT);
-    says("[role=tab][aria-selected=true]", "Inspector");
+    says("[role=tab][aria-selected=true]", "Inside");
 }
 
 /// On a narrow screen, the panel with the paper is behind a tab.

@@ -61,8 +61,8 @@ fn nothing_that_the_page_does_is_against_its_policy() {
         page.click_text(".top button", "Settings");
         page.click_text("#settings-dialog button", "Close");
         page.choose(leader, "Isolate");
-        page.choose(leader, "Inspect");
-        wait_until(5.0, "the inspector", || !page.text(".inspector .durable").is_empty());
+        page.open_card(leader);
+        wait_until(5.0, "the card", || !page.text("#inside .durable").is_empty());
         look(page, now_us(page) - 300_000);
         says(page, "note", "here");
         begins_a_branch(page);

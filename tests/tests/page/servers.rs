@@ -198,8 +198,9 @@ fn the_past_of_processes_is_looked_at_and_branches(page: &Page) {
     let before = page.status();
     page.value_of(&format!("push {qid} 2"));
     let can_be_wiped = || {
+        page.open_card(1);
         page.eval(
-            "const items = [...document.querySelectorAll('#menu-1 [role=menuitem]')];
+            "const items = [...document.querySelectorAll('#inside .card-actions button')];
              return !items.find((item) => item.textContent.includes('Wipe')).disabled;",
         )
     };

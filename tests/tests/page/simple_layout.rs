@@ -47,7 +47,7 @@ pub(crate) fn flaws(page: &Page) -> Vec<String> {
          {VISIBLE}
          const flaws = [];
          const touch = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > a.height / 3;
-         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .why, .answer-body, .gallery, .results')
+         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .card-body, .gallery, .results')
            || it.lines[0].bottom > (it.element.closest('.log-rows')?.getBoundingClientRect().bottom ?? Infinity);
          const fixed = texts.filter((it) => !scrolls(it));
          for (const it of texts) if (parseFloat(getComputedStyle(it.element).fontSize) < (it.element.closest('.sentence') ? 20 : 14)) flaws.push(`small: ${{it.text}}`);
@@ -99,7 +99,7 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
             assert_eq!(page.value_of("create_queue 7"), 1);
 
             // Both layouts show the same instant.
-            page.click(".episode button");
+            page.click(".episode [data-at]");
             let instant = || page.eval("return (await ftqueue.past())?.at_us");
             let shown = eventually(20.0, "the instant of the sentence", || instant().as_u64());
             page.click("[data-do=layout]");

@@ -116,9 +116,9 @@ fn ten_times_the_sessions() {
                 }
             };
             thread::scope(|scope| (0..CLIENTS).for_each(|client| drop(scope.spawn(move || push(client)))));
-            page.choose(1, "Inspect");
-            eventually(20.0, "the inspector counts the sessions", || {
-                let text = page.text(".inspector");
+            page.open_card(1);
+            eventually(20.0, "the card counts the sessions", || {
+                let text = page.text("#inside");
                 let count = text.split_once("sessions")?.1.trim_start();
                 let count = count.split(|letter: char| !letter.is_ascii_digit()).next()?;
                 (count.parse::<usize>().ok()? >= sessions).then_some(())

@@ -452,7 +452,7 @@ fn a_branch_plays_with_its_story_and_leaves_the_live_cluster_alone() {
         page.eval("await ftqueue.timings()");
         let ring = || page.eval("return document.querySelector('.ring-stage').offsetHeight");
         let height = ring();
-        page.click(".episode button");
+        page.click(".episode [data-at]");
         says(page, ".pace-state", "An earlier instant");
         says_in_passing(page, "[data-do=slow-pause]", "Pause", || page.click(".node.leader"));
         says(page, ".pace-state", "Branch: what would have happened");
@@ -571,7 +571,8 @@ fn push_creates_a_queue_again_when_all_disks_were_wiped() {
         page.click("[data-do=push]");
         has_items(page, 1, "42");
         page.right_click(&node(1));
-        page.click_text("#menu-1 [role=menuitem]", "Wipe disk…");
+        page.unfold_card(1);
+        page.press_on_card("Wipe disk…");
         page.click_text("dialog[open] button", "Wipe disk");
         story_of(page, "You wiped");
         // This fails while its disk is still being wiped.

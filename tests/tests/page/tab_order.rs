@@ -87,20 +87,21 @@ fn a_finger_reaches_every_control_of_a_phone(page: &Page) {
     page.click_text(".places button", "Cluster");
 }
 
-/// On a phone, the actions on the selection are below the shown panel, because the inspector has no room there.
+/// On a phone, the actions on the selection are below the shown panel, because the card has no room there.
 fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     page.become_phone();
     page.leader_within(5.0);
     page.shows_within(5.0, ".sheet", "Push an item");
-    page.choose(2, "Inspect");
+    page.open_card(2);
+    page.click_text(".places button", "Cluster");
     page.shows_within(5.0, ".sheet", "Node 2, ");
     page.click_text(".sheet button", "Crash");
     wait_until(5.0, "it is crashed", || page.status().node(2).role == "crashed");
     page.click_text(".sheet button", "More");
-    page.shows_within(5.0, ".inspector", "Durable");
-    let has_term = |half: &str| page.text(half).lines().any(|line| line == "term");
+    page.shows_within(5.0, "#inside", "Disk");
+    let has_term = |half: &str| page.text(half).lines().any(|line| line == "currentTerm");
     assert!(
-        has_term(".inspector .durable") && !has_term(".inspector .volatile"),
+        has_term("#inside .durable") && !has_term("#inside .volatile"),
         "a crash keeps the term"
     );
     page.click_text(".places button", "Time");

@@ -473,16 +473,13 @@ pub(crate) fn the_timeline_is_a_slider(page: &Page, led_us: u64) {
     eventually(5.0, "the mark after", || {
         Some(past(page)).filter(|past| past["at_us"].as_u64() > earlier["at_us"].as_u64())
     });
-    assert!(
-        !page.text(".inspector").is_empty(),
-        "the inspector explains the selection"
-    );
+    assert!(!page.text("#inside").is_empty(), "the card explains the selection");
     // Votes may have been split, so the first leader's term need not be 1.
     let elected = format!("elected in term {}", page.status().term);
     says(page, "search", &elected);
     page.eval(&format!("document.querySelector('{slider}').focus()"));
     page.press("n");
-    page.shows_within(5.0, ".inspector", &elected);
+    page.shows_within(5.0, "#inside", &elected);
     page.eval("const axis = document.querySelector('[data-say=axis]'); axis.value = 'warped'; axis.dispatchEvent(new Event('change', { bubbles: true }));");
     wait_until(5.0, "warped time", || {
         page.eval("return document.querySelector('[data-say=axis]').value") == "warped"

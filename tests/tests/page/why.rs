@@ -31,8 +31,9 @@ fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
         let follower = page.follower();
         let last = knows_all(page, follower, 2);
 
-        page.click(".pace [data-do=why]");
         page.click(&format!("[data-copy='{follower}'] .firm[data-why*='entry {last} ']"));
+        says(page, "#inside .commit", "stored and confirmed");
+        page.click("[data-do=why-entry]");
         says(
             page,
             ".answer h3",
@@ -60,8 +61,8 @@ fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
         key(page, Key::Escape);
         wait_until(10.0, "the present", || past(page).is_null());
 
+        page.eval(&format!("document.querySelector(`[data-node='{old}']`).focus()"));
         page.press("y");
-        page.click(&format!("[data-node='{old}']"));
         says(page, ".causes", &format!("Node {old} crashed."));
         page.press_while(&format!("[data-node='{follower}']"), || {
             says(page, ".answer h3", &format!("Node {follower}"));
@@ -90,7 +91,6 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
         ));
         assert!(at_once.to_string().contains("crashed"), "{at_once}");
         page.eval("window.slow = ftqueue.submit('push 1 42')");
-        page.press("y");
         page.click(".res-line.waiting");
         says(page, ".causes", "1 of 3 is no majority");
         page.click("[data-do=close-answer]");
@@ -103,7 +103,7 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
         let called = slowest["answer"].as_str().unwrap().split(['“', '”']).nth(1).unwrap();
         // The console shows a call as it was typed. An answer leaves out the number of the first queue.
         says(page, ".empty + .res-line", &called.replace("push", "push 1"));
-        page.click(".ring-space [data-do=why]");
+
         page.click_text(".res-line .line", "push 1 42");
         says(page, ".time-parts", "the wait for a leader");
         let sum_ms = page.eval("return [...document.querySelectorAll('.time-parts dd')].reduce((sum, it) => sum + parseFloat(it.innerText), 0)");
@@ -112,10 +112,51 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
             "{sum_ms} of {took_ms}"
         );
 
-        page.click(".ring-space [data-do=why]");
         page.click(".queues .items i");
         says(page, ".causes", "A client called “push 42”.");
         let refusal = page.try_eval("return await ftqueue.why('the weather')").unwrap_err();
         assert!(refusal.contains("commit index of node 2"), "{refusal}");
+    });
+}
+
+#[test]
+fn an_election_is_stepped_through_in_the_code_and_a_sentence_leads_into_its_message() {
+    drive("?view=simple&speed=1", |page| {
+        first_screen(page);
+        let old = recorded_leader(page);
+        let sentence = |words: &str| {
+            format!(
+                "[...document.querySelectorAll('.episode [data-at]')].findLast((it) => it.textContent.includes('{words}'))"
+            )
+        };
+        page.click("[data-do=push]");
+        says(page, ".story-log", "42 joins the queue");
+        page.eval(&format!("{}.click()", sentence("has confirmed it")));
+        says(page, ".count.decided", "confirmed");
+        page.click_text(".episode.current .message-button", "AppendEntries");
+        says(page, "#inside .card-fields [data-meant]", "prevLogIndex");
+        says(page, "#inside .card-checks", "previous entry");
+        page.find(".log-rows [data-meant]");
+        assert_eq!(flaws(page), [""; 0]);
+        key(page, Key::Escape);
+        page.click("[data-do=back-to-now]");
+        wait_until(10.0, "the present", || past(page).is_null());
+
+        page.click(&format!("[data-node='{old}']"));
+        wait_until(20.0, "the told election", || {
+            page.eval(&format!("return !!{}", sentence("votes and becomes leader"))) == true
+        });
+        page.eval(&format!("{}.click()", sentence("votes and becomes leader")));
+        says(page, ".count.decided", "votes: 3");
+        page.click(".pace [data-do=why]");
+        says(page, ".answer h3", "becomes leader");
+        says(page, ".answer .card-code", "tally.is_enough()true");
+        assert_eq!(flaws(page), [""; 0]);
+        key(page, Key::Left);
+        wait_until(10.0, "the rule of the sentence before", || {
+            !page.text(".answer h3").contains("becomes leader")
+        });
+        key(page, Key::Escape);
+        page.find(".pace [data-do=why]:focus");
     });
 }

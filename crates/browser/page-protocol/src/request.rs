@@ -169,6 +169,8 @@ pub enum Question {
     Episode(Vec<u8>),
     /// Carries out an encoded [`super::DecisionRequest`].
     Decision(Vec<u8>),
+    /// Carries out an encoded `story::cards::CardRequest`.
+    Card(Vec<u8>),
 }
 
 /// An answer of the recorder.

@@ -43,6 +43,7 @@ impl Tools for Toolbox {
                 Question::Logs(text) => logs_questions::send_report(recording, number, &text),
                 Question::RunLogs(text, wanted) => logs_questions::show_run(recording, number, &text, wanted),
                 Question::Why(text, as_json) => why::send_explanation(recording, number, &text, as_json),
+                Question::Card(request) => why::cards::answer(recording, number, &request),
                 Question::Episode(request) => episode_requests::answer(recording, number, &request),
                 Question::Decision(request) => self.searches.decide(recording, number, &request),
                 Question::Trace => files.trace(recording, number),

@@ -9,10 +9,12 @@
 //! | `past` | finds the step in which something became true of a node |
 //! | `chain` | collects the claims; its submodules have the rules for each kind of value |
 //! | `claim`, `wording` | the claims as data, which tests hold against the simulator; their sentences |
+//! | `cards` | the rule behind a step, with its values; the inside of a message |
 //! | `changes`, `report` | the previous and next change; the answer for the page, scripts and terminals |
 //!
 //! *Architecture Invariant:* it contains no rule of Raft that decides anything. It only reads states and events.
 
+pub(crate) mod cards;
 mod chain;
 mod changes;
 mod claim;

@@ -11,6 +11,7 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 pub mod behind;
+pub mod cards;
 pub mod client_talks;
 pub mod cluster;
 pub mod diagnosis;

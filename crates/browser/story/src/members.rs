@@ -28,7 +28,7 @@ pub fn goals(request: &AdminRequest) -> &[(NodeId, Standing)] {
 pub fn free_number(cluster: &Cluster, is_reserved: &dyn Fn(NodeId) -> bool) -> Result<NodeId, String> {
     let is_free = |id: &NodeId| cluster.node(*id).is_none_or(Node::is_removed) && !is_reserved(*id);
     let free = (1..=WORKERS_MAX as u8).map(NodeId).find(is_free);
-    free.ok_or_else(|| format!("The page runs at most {WORKERS_MAX} nodes. Remove one first, in its menu (⋯)."))
+    free.ok_or_else(|| format!("The page runs at most {WORKERS_MAX} nodes. Remove one first, on its card (⋯)."))
 }
 
 /// Returns the configuration if it is committed, and a majority follows the leader that says so.

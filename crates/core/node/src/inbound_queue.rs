@@ -139,6 +139,13 @@ impl InboundQueue {
         waiting.chain(self.held.iter().map(move |held| describe(Instant::NEVER, held)))
     }
 
+    /// Returns the content of a message in flight.
+    pub(crate) fn content(&self, message: MessageId) -> Option<&Message<Command>> {
+        let mut all = self.waiting.iter().chain(&self.held);
+        all.find(|waiting| waiting.message == message)
+            .map(|waiting| &waiting.frame)
+    }
+
     /// Returns the headings of all messages.
     pub(crate) fn headings(&self) -> impl Iterator<Item = Heading> {
         self.waiting.iter().chain(&self.held).map(|waiting| waiting.heading)

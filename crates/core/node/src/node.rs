@@ -25,7 +25,7 @@ use crate::history::Naming;
 use crate::identity;
 use crate::inbound_queue::InboundQueue;
 use crate::links::Links;
-use crate::protocol::{Arriving, Description, NodeEvent, QueuesSummary, Recorded, Recovery, Report, Status};
+use crate::protocol::{Description, NodeEvent, QueuesSummary, Recorded, Recovery, Report, Status};
 use crate::replica::Replica;
 use crate::report_builder::ReportBuilder;
 use crate::requests::Requests;
@@ -578,11 +578,6 @@ impl Node {
     /// Returns the number of this boot of the member.
     pub fn boot_number(&self) -> u32 {
         self.boot
-    }
-
-    /// Returns the messages in flight to this node: received by the host, and not yet due.
-    pub fn arriving(&self) -> impl Iterator<Item = Arriving> {
-        self.inbound.waiting()
     }
 }
 

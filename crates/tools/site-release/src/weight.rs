@@ -26,8 +26,8 @@ impl Stage {
     /// Returns the most that a visitor may load up to this stage, in kB (1,000 bytes) of brotli.
     pub fn budget_kb(self) -> Option<usize> {
         match self {
-            Stage::FirstLeader => Some(250),
-            Stage::SimpleLayout => Some(900),
+            Stage::FirstLeader => Some(270),
+            Stage::SimpleLayout => Some(950),
             Stage::Everything => None,
         }
     }

@@ -1,4 +1,4 @@
-//! Cuts the functions out of the core that the page's tab *Paper* shows, so that they are always those of this build.
+//! Cuts the functions out of the core that the page's cards and its tab *Paper* show, so that they are always those of this build.
 //!
 //! Each excerpt has a head, `= line | file | function | number of its first line`. Each of its lines follows after one character:
 //! `>` if the line carries out the rule, otherwise `|`.
@@ -18,7 +18,10 @@ const SOURCES: &str = "crates/raft-core/src/raft";
 /// Returns all excerpts that the list in `www` names.
 ///
 /// A reader may be experimenting with the core. So a function that is gone is only left out, and a test notices it.
-pub(crate) fn cut_all(www: &Path) -> Result<String> {
+///
+/// # Errors
+/// The list cannot be read, or has a wrong row.
+pub fn cut_all(www: &Path) -> Result<String> {
     let mut excerpts = String::new();
     let list = read(&www.join(FILE))?;
     for row in list
@@ -29,7 +32,11 @@ pub(crate) fn cut_all(www: &Path) -> Result<String> {
         let [line, file, function, words] = <[&str; 4]>::try_from(cells)
             .ok()
             .with_context(|| format!("a row of www/{FILE} needs four cells: {row}"))?;
-        let file = format!("{SOURCES}/{file}");
+        let file = if file.starts_with("crates/") {
+            file.to_owned()
+        } else {
+            format!("{SOURCES}/{file}")
+        };
         let source = read(&www.join("..").join(&file)).unwrap_or_default();
         let source: Vec<&str> = source.lines().collect();
         let Some(range) = find_function(&source, function) else {
@@ -58,8 +65,12 @@ fn find_function(source: &[&str], name: &str) -> Option<Range<usize>> {
 }
 
 /// Returns the lines of the comment with these words, and of the code that it explains: up to an empty line, the next such comment,
-/// or the end of the block.
+/// or the end of the block. With `first … last`, returns the lines from that with the first words to that with the last.
 fn find_part(code: &[&str], words: &str) -> Option<Range<usize>> {
+    if let Some((first, last)) = words.split_once('…') {
+        let start = code.iter().position(|line| line.contains(first.trim()))?;
+        return Some(start..start + 1 + code[start..].iter().position(|line| line.contains(last.trim()))?);
+    }
     let is_comment = |line: &str| line.trim_start().starts_with("// ");
     let start = code.iter().position(|line| is_comment(line) && line.contains(words))?;
     let body = start + code[start..].iter().take_while(|line| is_comment(line)).count();
@@ -102,6 +113,8 @@ mod tests {
         assert_eq!(find_function(&source, "load"), None);
         assert_eq!(find_part(&source, "Step 1"), Some(6..11));
         assert_eq!(find_part(&source, "Step 2"), Some(11..13));
+        assert_eq!(find_part(&source, "if a … }"), Some(8..11));
+        assert_eq!(find_part(&source, "b() …"), Some(12..13));
     }
 
     #[test]
@@ -116,7 +129,13 @@ mod tests {
             .lines()
             .filter(|row| row.starts_with(char::is_alphabetic))
             .collect();
-        let listed: BTreeSet<&str> = rows.iter().map(|row| row.split_once(" |").unwrap().0).collect();
+        let of_paper = list
+            .split("# Only cards")
+            .next()
+            .unwrap()
+            .lines()
+            .filter(|row| rows.contains(row));
+        let listed: BTreeSet<&str> = of_paper.map(|row| row.split_once(" |").unwrap().0).collect();
         assert_eq!(listed, names, "www/{FILE} is out of date");
         let excerpts: Vec<&str> = excerpts.split("\n= ").skip(1).collect();
         assert_eq!(excerpts.len(), rows.len(), "a function of www/{FILE} is gone");
@@ -126,7 +145,14 @@ mod tests {
                 marked.iter().any(|line| !line.contains("//")),
                 "no code is marked: {row}"
             );
-            for words in row.rsplit_once("| ").unwrap().1.split(" + ") {
+            for words in row
+                .rsplit_once("| ")
+                .unwrap()
+                .1
+                .split(" + ")
+                .flat_map(|part| part.split('…'))
+                .map(str::trim)
+            {
                 assert!(marked.iter().any(|line| line.contains(words)), "{words} is gone: {row}");
             }
         }

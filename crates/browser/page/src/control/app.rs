@@ -51,7 +51,7 @@ use super::nodes::cluster_slot::ClusterSlot;
 use super::nodes::fleet::{Fleet, FromWorker};
 use super::nodes::previous_page;
 use super::recorder::RecorderLink;
-use crate::state::inspector::selection::{Selection, SideTab};
+use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::notices::Notice;
 use crate::state::panel::Panel;
 use crate::state::queue::results::{ResultLine, Results};
@@ -318,19 +318,29 @@ impl App {
     /// Shows a layout.
     pub(crate) fn set_layout(&self, layout: Layout) {
         layout.apply();
+        // The simple layout has a card only for something that a person has opened there.
+        if layout == Layout::Simple && self.signals.side_tab.get_untracked() == SideTab::Inside {
+            self.signals.side_tab.set(SideTab::Console);
+        }
         self.signals.layout.set(layout);
         self.signals.tempo.set(layout.tempo());
         self.touch();
     }
 
-    /// Selects something and shows it in the inspector.
+    /// Selects something and shows it in the card.
     pub(crate) fn select(&self, selection: Selection) {
         let Signals { selected, side_tab, .. } = self.signals;
         if selection != Selection::Leader {
-            side_tab.set(SideTab::Inspector);
+            side_tab.set(SideTab::Inside);
         }
         selected.set(selection);
         self.touch();
+    }
+
+    /// Closes the card of the selection.
+    pub(crate) fn close_card(&self) {
+        self.clear_selection();
+        self.signals.side_tab.set(SideTab::Console);
     }
 
     /// Clears the selection, on the timeline too.

@@ -5,19 +5,31 @@ use leptos::prelude::*;
 use node::codec;
 use page_protocol::{Explanation, LIVE, Question, Request, RunId, ViewRequest};
 use raft_core::{Duration, Instant};
+use serde::de::DeserializeOwned;
+use story::Sentence;
+use story::cards::{CardRequest, LogCell, RuleUse, WhyCard};
 use story::flights::Flight;
 use wasm_bindgen_futures::JsFuture;
 
 use super::app::app;
 use super::browser::{self, announcer};
 use crate::state::stage::player::Command;
-use crate::state::why::{NO_CAUSE, in_story_order, without_instant};
+use crate::state::why::{completed, in_story_order, of_headline, of_sentence, without_instant};
+
+const NO_DECISION: &str =
+    "No node has decided this. Go on to the next sentence, or click an entry or a row of the logs.";
 
 /// The state of *Why?*. Call [`Questions::ask`], and draw `answer` or `refusal` while `is_open`.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Questions {
-    /// Whether the next click is a question.
-    pub(crate) is_armed: RwSignal<bool>,
+    /// The entries that the open card points at.
+    pub(crate) meant: RwSignal<Vec<LogCell>>,
+    /// Whether the answer is about the shown sentence, and follows it.
+    pub(crate) follows: RwSignal<bool>,
+    /// The sentence of the answer, if it is about one.
+    pub(crate) sentence: RwSignal<Option<Sentence>>,
+    /// The rules that have decided.
+    pub(crate) rules: RwSignal<Vec<RuleUse>>,
     pub(crate) is_open: RwSignal<bool>,
     /// The answer to the last question that had one.
     pub(crate) answer: RwSignal<Option<Explanation>>,
@@ -26,7 +38,7 @@ pub(crate) struct Questions {
     /// The position of the cause whose instant is shown.
     pub(crate) visited: RwSignal<Option<usize>>,
     /// Whether the last question has no answer yet.
-    is_waiting: RwSignal<bool>,
+    pub(crate) is_waiting: RwSignal<bool>,
     /// The last question without its instant, and how many were asked.
     asked: RwSignal<(String, u32)>,
     /// The run and the instant that the page showed until the answer led away. No instant is the present.
@@ -36,46 +48,63 @@ pub(crate) struct Questions {
 impl Questions {
     /// Asks about the shown instant, unless the question names another.
     pub(crate) fn ask(self, question: String) {
+        self.follows.set(false);
+        self.request(Some(question), None);
+    }
+
+    /// Asks about the shown sentence. Without one, asks about the state of the cluster.
+    pub(crate) fn ask_about_sentence(self) {
+        let app = app();
+        let sentence = app.shown_sentence();
+        let question = match &sentence {
+            Some(sentence) => of_sentence(sentence),
+            None if app.panel.borrow().verdict.violation.is_some() => Some("verdict".to_owned()),
+            None => Some(of_headline(&story::headline(&app.shown()))),
+        };
+        self.follows.set(app.shows_story());
+        self.came_from.set(None);
+        self.request(question.map(|question| completed(&question, &app.shown())), sentence);
+    }
+
+    fn request(self, question: Option<String>, sentence: Option<Sentence>) {
         let number = self.asked.with_untracked(|(_, count)| count + 1);
-        self.asked.set((without_instant(&question).to_owned(), number));
-        self.is_armed.set(false);
+        self.asked.set((
+            without_instant(question.as_deref().unwrap_or_default()).to_owned(),
+            number,
+        ));
         self.is_open.set(true);
         self.is_waiting.set(true);
         self.end_visit();
-        if question == NO_CAUSE {
-            let why = "This sentence tells an action or a setting. To learn what follows from it, ask about a node or an entry.";
-            return self.receive(Err(why.to_owned()));
-        }
-        let answer = JsFuture::from(app().ask_about_shown(Question::Why(question, false)));
+        let answer = fetch_card(&CardRequest::Why {
+            question,
+            sentence: sentence.clone(),
+        });
         browser::spawn(async move {
-            let answer = answer.await.map_err(|why| browser::error_text(&why));
-            if self.asked.with_untracked(|(_, latest)| *latest == number) {
-                self.receive(
-                    answer.and_then(|bytes| {
-                        codec::decode(&Uint8Array::new(&bytes).to_vec()).map_err(|why| why.to_string())
-                    }),
-                );
+            let answer = answer.await;
+            if self.is_open.get_untracked() && self.asked.with_untracked(|(_, latest)| *latest == number) {
+                self.sentence.set(sentence);
+                self.receive(answer);
             }
         });
     }
 
-    fn receive(self, answer: Result<Explanation, String>) {
-        self.is_waiting.set(false);
-        match answer {
-            Ok(answer) => {
-                answer
-                    .causes
-                    .iter()
-                    .take(1)
-                    .for_each(|first| announcer::announce(&first.text));
-                self.refusal.set(String::new());
-                self.answer.set(Some(in_story_order(answer)));
-            }
-            Err(why) => {
-                self.answer.set(None);
-                self.refusal.set(why);
-            }
+    fn receive(self, answer: Result<WhyCard, String>) {
+        let (rules, explanation, refusal) = match answer {
+            Ok(WhyCard {
+                rules,
+                explanation: None,
+            }) if rules.is_empty() => (rules, None, NO_DECISION.to_owned()),
+            Ok(WhyCard { rules, explanation }) => (rules, explanation, String::new()),
+            Err(why) => (Vec::new(), None, why),
+        };
+        let first_cause = explanation.as_ref().and_then(|it| Some(&it.causes.first()?.text));
+        if let Some(text) = rules.first().map(|rule| &rule.rule).or(first_cause) {
+            announcer::announce(text);
         }
+        self.is_waiting.set(false);
+        self.refusal.set(refusal);
+        self.rules.set(rules);
+        self.answer.set(explanation.map(in_story_order));
     }
 
     /// Asks a related question, about the instant of the answer.
@@ -142,9 +171,15 @@ impl Questions {
         let is_other = self
             .answer
             .with_untracked(|it| it.as_ref().is_some_and(|answer| answer.run != shown));
-        if is_other && !self.is_waiting.get_untracked() {
+        if is_other && !self.is_waiting.get_untracked() && !self.follows.get_untracked() {
             self.close();
         }
+    }
+
+    /// Closes the answer, and stays at the shown instant.
+    pub(crate) fn close_here(self) {
+        self.came_from.set(None);
+        self.close();
     }
 
     /// Closes the answer, and returns to the instant from which it has led away.
@@ -153,6 +188,9 @@ impl Questions {
             return;
         }
         self.is_open.set(false);
+        self.follows.set(false);
+        self.sentence.set(None);
+        self.rules.set(Vec::new());
         self.answer.set(None);
         self.refusal.set(String::new());
         self.end_visit();
@@ -194,4 +232,15 @@ fn shown() -> (RunId, Option<Instant>) {
         .moment
         .as_ref()
         .map_or((LIVE, None), |moment| (moment.run, Some(moment.at)))
+}
+
+/// Asks the recorder for the content of a card.
+pub(crate) fn fetch_card<T: DeserializeOwned>(
+    request: &CardRequest,
+) -> impl Future<Output = Result<T, String>> + use<T> {
+    let answer = JsFuture::from(app().ask_about_shown(Question::Card(codec::encode(request))));
+    async move {
+        let bytes = answer.await.map_err(|why| browser::error_text(&why))?;
+        codec::decode(&Uint8Array::new(&bytes).to_vec()).map_err(|why| why.to_string())
+    }
 }

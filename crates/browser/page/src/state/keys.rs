@@ -56,8 +56,8 @@ pub enum Action {
     Pause(NodeId),
     /// Isolates a node, or lets it rejoin.
     Isolate(NodeId),
-    /// Opens a node's menu.
-    Menu(NodeId),
+    /// Opens a node's card.
+    Card(NodeId),
     /// Moves the focus by so many nodes: from this node, or from the panel to the first or the last node.
     Neighbour(Option<NodeId>, i32),
     /// Stops time, or lets it run.
@@ -140,7 +140,7 @@ fn of_character(press: Press<'_>) -> Option<Action> {
         (Focus::Elsewhere, _) => None,
         (Focus::Node(id), 'p') => Some(Action::Pause(id)),
         (Focus::Node(id), 'i') => Some(Action::Isolate(id)),
-        (Focus::Node(id), 'm') => Some(Action::Menu(id)),
+        (Focus::Node(id), 'm') => Some(Action::Card(id)),
         (_, digit @ '1'..='9') => Some(Action::Toggle(NodeId(digit as u8 - b'0'))),
         (_, '0') => Some(Action::RealTime),
         (_, '-') => Some(Action::Slower),
@@ -265,7 +265,7 @@ mod tests {
             }
         }
         assert_eq!(on(Focus::Cluster, "e"), timeline("e"), "as the tooltip says");
-        assert_eq!(on(NODE, "m"), Some(Action::Menu(NodeId(3))));
+        assert_eq!(on(NODE, "m"), Some(Action::Card(NodeId(3))));
     }
 
     #[test]

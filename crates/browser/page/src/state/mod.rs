@@ -3,7 +3,7 @@
 pub mod figure;
 pub mod given_logs;
 pub mod glossary;
-pub mod inspector;
+pub mod inside;
 pub mod keys;
 pub mod learn;
 pub mod logs;

@@ -32,7 +32,7 @@ pub struct Panel {
     pub changed: Vec<String>,
     /// The lines of the paper at the shown instant, once their tab was open.
     pub paper: Option<PaperView>,
-    /// The election that the inspector asked about last.
+    /// The election that the card asked about last.
     pub election: Option<ElectionAccount>,
     /// The question that the recorder asks before an action.
     pub confirmation: Option<Confirmation>,

@@ -1,5 +1,6 @@
-//! The ring: the words at its nodes, cuts by hand, and whether the cluster can commit.
+//! The ring: the words and counts at its nodes, cuts by hand, and whether the cluster can commit.
 
 pub mod availability;
 pub mod captions;
+pub mod count;
 pub mod lasso;

@@ -12,8 +12,6 @@ use super::queue::results::ResultLine;
 pub const LEADER: &str = "LEADER";
 /// Stands for the number of the node whose queues the page shows as those of the cluster.
 const SOURCE: &str = "SOURCE";
-/// Stands for the question about a sentence that has none.
-pub const NO_CAUSE: &str = "NO CAUSE";
 /// Begins a question that is about another instant than the shown one. The instant and a comma follow.
 const AT_INSTANT: &str = "at instant ";
 /// The question about the cluster as a whole.

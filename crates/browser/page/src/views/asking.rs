@@ -1,4 +1,4 @@
-//! Turns a click, a key or a long press on a value into a question. [`super::why`] shows the answer.
+//! Turns a click, a key or a long press on a value into a question, and opens cards. [`super::inside`] shows the cards.
 //!
 //! An element names its question in the attribute `data-why`. A canvas calls [`ask_in_picture`] instead.
 
@@ -9,15 +9,19 @@ use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
 use page_protocol::{LIVE, Request};
+use raft_core::Duration;
+use story::cards::SentMessage;
+use story::flights::Flight;
 use wasm_bindgen::JsCast;
-use web_sys::{DomRect, Element, Event, KeyboardEvent, MouseEvent, PointerEvent};
+use web_sys::{DomRect, Element, Event, MouseEvent, PointerEvent};
 
 use super::common::panel_tabs::{self, PanelTab};
 
 use super::common::widgets::{act, flag, pressed, text};
 use crate::control::app::app;
-use crate::control::browser::{self, announcer};
+use crate::control::browser;
 use crate::control::why::Questions;
+use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::stage::player::Command;
 use crate::state::why::completed;
 
@@ -25,7 +29,8 @@ use crate::state::why::completed;
 const LONG_PRESS_MS: i32 = 700;
 /// How far the pointer may move during a long press, in pixels.
 const STILL_PX: i32 = 8;
-const HINT: &str = "Click a value to learn why it is so";
+/// The values for which a click has no other meaning, and so asks.
+const ASKED_BY_CLICK: &str = ".inside [data-why], .res-line, .items i, .queue-items i, .own-queue i, .headline";
 
 /// Returns the question for a place in a picture. It gets the picture's area and the place, in pixels of the window.
 type Picker = Box<dyn Fn(&DomRect, f64, f64) -> Option<String>>;
@@ -45,6 +50,10 @@ thread_local! {
     static PRESS: RefCell<Option<Press>> = const { RefCell::new(None) };
     /// Whether the last press has become a question, so its release must do nothing.
     static HAS_ASKED: Cell<bool> = const { Cell::new(false) };
+    /// Whether the pointer has moved during the last press, as it does to select a text.
+    static HAS_MOVED: Cell<bool> = const { Cell::new(false) };
+    /// The element that had the focus when a card was opened.
+    static OPENER: RefCell<Option<Element>> = const { RefCell::new(None) };
 }
 
 pub(super) fn questions() -> Questions {
@@ -59,24 +68,107 @@ pub(super) fn ask_in_picture(selector: &'static str, pick: impl Fn(&DomRect, f64
 /// The control. In the simple layout it appears once there is something to ask about.
 #[component]
 pub(super) fn WhyButton() -> impl IntoView {
-    let is_armed = questions().is_armed;
     let is_early = flag(|app| app.is_simple() && !app.has_person_acted() && !app.shows_past());
+    let toggle = act(|| {
+        if questions().follows.get_untracked() {
+            questions().close()
+        } else {
+            ask_about_sentence()
+        }
+    });
     view! {
-        <button class="why-button" data-do="why" title="Explain the value that you click next (Y)" hidden=is_early
-            aria-pressed=text(move |_| pressed(is_armed.get())) on:click=act(toggle)>"Why?"</button>
+        <button class="why-button" data-do="why" title="Show the rule and the code behind this (Y)" hidden=is_early
+            aria-pressed=text(move |_| pressed(questions().follows.get())) on:click=toggle>"Why?"</button>
     }
 }
 
-/// Says what to do while the next click is a question.
-#[component]
-pub(super) fn AskingHint() -> impl IntoView {
-    let is_armed = questions().is_armed;
-    Effect::new(move || offer_values(is_armed.get()));
-    view! { <p class="asking-hint" hidden=flag(move |_| !is_armed.get())>{HINT}</p> }
+/// Asks about the value that has the focus, or else about the shown sentence.
+pub(super) fn ask_by_key() {
+    let focused = browser::find(".results:focus .res-line:last-child")
+        .map(Element::from)
+        .or(browser::document().active_element());
+    match focused.as_ref().and_then(question_of) {
+        Some(question) => ask(&question, focused.as_ref()),
+        None => ask_about_sentence(),
+    }
 }
 
-pub(super) fn toggle() {
-    questions().is_armed.update(|is_armed| *is_armed = !*is_armed);
+/// Stops at the shown sentence, and explains it.
+fn ask_about_sentence() {
+    if app().slowed().is_some_and(|slowed| !slowed.is_paused) {
+        app().command(Command::PlayOrPause);
+    }
+    note_opener();
+    show_side();
+    question_views::call(|views| (views.ask_why)(None));
+}
+
+/// Reports whether a card is open, and tracks that.
+pub(super) fn is_card_open() -> bool {
+    questions().is_open.get() || app().signals.side_tab.get() == SideTab::Inside
+}
+
+/// Opens the card of a node, an entry or a message.
+pub(super) fn open_card(selection: Selection) {
+    let app = app();
+    note_opener();
+    questions().close_here();
+    if let Selection::Message(message) = selection {
+        app.clear_selection();
+        app.request(Request::Grab(message.to, message.id));
+    }
+    app.select(selection);
+    show_side();
+    browser::focus("#inside");
+}
+
+/// Returns the button by which a sentence leads to its message.
+pub(super) fn message_button(flight: Flight) -> AnyView {
+    let name = SentMessage::from(&flight).name();
+    view! { <button class="message-button" title="Look inside this message" on:click=act(move || visit_message(&flight))>{name}</button> }.into_any()
+}
+
+/// Shows a message on its way, and opens its card.
+fn visit_message(flight: &Flight) {
+    let app = app();
+    let halfway = (flight.sent + Duration(flight.ends.since(flight.sent).0 / 2)).min(app.story_end());
+    app.command(Command::LookAt(app.shown_run(), halfway));
+    open_card(Selection::Message(flight.into()));
+}
+
+/// Shows the panel of the cards in a narrow workbench. That waits until the click is over, because a click on the ring shows the ring.
+fn show_side() {
+    if browser::find("[data-embed]:not([data-embed=lesson])").is_none() {
+        browser::after(0, || panel_tabs::show(PanelTab::Console));
+    }
+}
+
+fn note_opener() {
+    if let Some(element) = browser::document()
+        .active_element()
+        .filter(|element| !is_in(element, ".inside"))
+    {
+        OPENER.set(Some(element));
+    }
+}
+
+/// Gives the focus back to the element from which a person has opened the card.
+pub(super) fn return_focus() {
+    let Some(opener) = OPENER.take() else { return };
+    if is_in(&opener, ".cluster") {
+        panel_tabs::show(PanelTab::Cluster);
+    }
+    browser::after(0, move || {
+        // The ⋯ of a node is visible only while its node has the focus.
+        let node = opener
+            .closest(".seat")
+            .ok()
+            .flatten()
+            .and_then(|seat| seat.first_element_child());
+        for element in node.into_iter().chain([opener]) {
+            let _ = element.unchecked_into::<web_sys::HtmlElement>().focus();
+        }
+    });
 }
 
 /// Starts to listen. These listeners come before all others, so a question never crashes a node.
@@ -91,13 +183,14 @@ pub(super) fn start() {
                 > STILL_PX
         };
         if PRESS.with_borrow(|press| press.as_ref().is_some_and(has_moved)) {
+            HAS_MOVED.set(true);
             end_press();
         }
     });
     for name in ["pointerup", "pointercancel"] {
         browser::on_before(&window, name, |_: Event| drop(end_press()));
     }
-    // A finger that rests opens the menu of a node on some phones, before the timer of the press ends.
+    // A finger that rests opens the card of a node on some phones, before the timer of the press ends.
     browser::on_before(&window, "contextmenu", |event: Event| {
         if let Some(press) = end_press().filter(|press| press.is_touch) {
             HAS_ASKED.set(true);
@@ -108,27 +201,6 @@ pub(super) fn start() {
         }
     });
     browser::on_before(&window, "click", click);
-    browser::on_before(&window, "keydown", key_down);
-}
-
-/// Marks the values, and lets Tab reach them while the next click is a question.
-fn offer_values(is_armed: bool) {
-    if let Some(page) = browser::find("#page") {
-        let _ = page.toggle_attribute_with_force("data-asks", is_armed);
-    }
-    let selector = if is_armed {
-        announcer::announce(HINT);
-        "[data-why]:not(button, [tabindex], [aria-hidden] *, .verdicts)"
-    } else {
-        "[data-why][tabindex]:not(button)"
-    };
-    while let Some(value) = browser::find(selector) {
-        let _ = if is_armed {
-            value.set_attribute("tabindex", "0")
-        } else {
-            value.remove_attribute("tabindex")
-        };
-    }
 }
 
 fn target_of(event: &Event) -> Option<Element> {
@@ -140,7 +212,7 @@ fn question_of(element: &Element) -> Option<String> {
 }
 
 fn question_at(event: &MouseEvent) -> Option<String> {
-    let target = target_of(event).filter(|target| !is_in(target, "[popover], dialog, .menu-button"))?;
+    let target = target_of(event).filter(|target| !is_in(target, "[popover], dialog, .node-more"))?;
     let (x, y) = (f64::from(event.client_x()), f64::from(event.client_y()));
     let in_picture =
         |(selector, pick): &(&str, Picker)| pick(&target.closest(selector).ok()??.get_bounding_client_rect(), x, y);
@@ -160,12 +232,8 @@ fn pointer_down(event: PointerEvent) {
     HAS_ASKED.set(false);
     end_press();
     let question = question_at(&event).filter(|_| event.button() == 0 && event.is_primary());
-    if questions().is_armed.get_untracked() {
-        // The ring would start a line around nodes, or grab a message.
-        if target_of(&event).is_some_and(|target| is_in(&target, ".ring-stage")) {
-            event.stop_immediate_propagation();
-        }
-    } else if let Some(question) = question {
+    HAS_MOVED.set(false);
+    if let Some(question) = question {
         let timer = browser::after(LONG_PRESS_MS, || {
             if let Some(press) = PRESS.take() {
                 HAS_ASKED.set(true);
@@ -191,30 +259,16 @@ fn click(event: MouseEvent) {
     if HAS_ASKED.replace(false) && event.detail() > 0 {
         return swallow(&event);
     }
-    let Some(target) = target_of(&event).filter(|_| questions().is_armed.get_untracked()) else {
-        return;
-    };
-    match question_at(&event) {
-        Some(question) => {
-            swallow(&event);
-            ask(&question, Some(&target));
-        }
-        // A click that misses a node must not cut a link.
-        None if is_in(&target, ".link") => swallow(&event),
-        None => {}
+    let is_drag = HAS_MOVED.replace(false) && event.detail() > 0;
+    let target = target_of(&event).filter(|it| {
+        !is_drag
+            && is_in(it, ASKED_BY_CLICK)
+            && !is_in(it, ".word, button:not([data-why]), #side-by-side, [data-embed] .middle")
+    });
+    if let Some(question) = target.as_ref().and_then(question_of) {
+        swallow(&event);
+        ask(&question, target.as_ref());
     }
-}
-
-fn key_down(event: KeyboardEvent) {
-    let Some(target) = target_of(&event).filter(|_| questions().is_armed.get_untracked()) else {
-        return;
-    };
-    match (event.key().as_str(), question_of(&target)) {
-        ("Escape", _) => questions().is_armed.set(false),
-        ("Enter" | " ", Some(question)) => ask(&question, Some(&target)),
-        _ => return,
-    }
-    swallow(&event);
 }
 
 /// Asks the question of a value, and shows the answer.
@@ -230,7 +284,7 @@ fn ask(question: &str, source: Option<&Element>) {
         }
     }
     let question = completed(question, &app.shown());
-    questions().is_armed.set(false);
-    panel_tabs::show(PanelTab::Console);
-    question_views::call(|views| (views.ask_why)(question));
+    note_opener();
+    show_side();
+    question_views::call(|views| (views.ask_why)(Some(question)));
 }

@@ -10,12 +10,12 @@ use story::cluster::Node;
 use wasm_bindgen::prelude::*;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
+use super::common::dialog;
 use super::common::panel_tabs::{self, PanelTab};
-use super::common::{dialog, menu};
 use super::{asking, timeline};
 use crate::control::app::app;
 use crate::control::browser;
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::keys::{Action, Focus, Press, action};
 
 thread_local! {
@@ -70,10 +70,20 @@ fn handle_key(event: &KeyboardEvent) -> bool {
     if key == "Escape" && !event.repeat() && decline_question(focused.as_ref()) {
         return true;
     }
+    // Escape closes a card from anywhere on the stage.
+    if key == "Escape"
+        && app().is_simple()
+        && focused.as_ref().is_none_or(|it| focus_on(it) != Focus::Text)
+        && let Some(close) = browser::find(".answer:not([hidden]) .card-head button")
+            .or_else(|| browser::find("#inside:not([hidden]) .card-head button"))
+    {
+        close.click();
+        return true;
+    }
     let settings = leptos::prelude::GetUntracked::get_untracked(&app().signals.settings);
     let shows_story = app().shows_story() && browser::find("#gallery:not([hidden])").is_none();
     // After a click on Push, the space bar must pause and not push again. Without the focus, its release presses nothing.
-    let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not([role=menu] *, details *)");
+    let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not( details *)");
     if key == " "
         && shows_story
         && let Some(button) = focused.take_if(|element| is_clicked(element))
@@ -109,7 +119,7 @@ fn carry_out(action: Action) -> bool {
             app.toggle_paused(id);
         }
         Action::Isolate(id) => app.toggle_isolated(id),
-        Action::Menu(id) => menu::open_menu(&format!("menu-{}", id.0)),
+        Action::Card(id) => asking::open_card(Selection::Node(id)),
         Action::Neighbour(id, by) => focus_neighbour(id, by),
         Action::Time => app.toggle_time(),
         Action::Step => app.step_time(),
@@ -120,7 +130,7 @@ fn carry_out(action: Action) -> bool {
         Action::Load => open_load(),
         Action::Settings => dialog::open(dialog::SETTINGS),
         Action::Theme => click("#theme-button"),
-        Action::Why => asking::toggle(),
+        Action::Why => asking::ask_by_key(),
         Action::Help => dialog::open(dialog::KEYS),
         Action::Timeline(key) => {
             if key == "Escape" {
@@ -133,7 +143,7 @@ fn carry_out(action: Action) -> bool {
     true
 }
 
-/// Returns where the focus is. In a menu, letters and digits do nothing.
+/// Returns where the focus is.
 fn focus_on(element: &Element) -> Focus {
     let within = |selector: &str| element.closest(selector).is_ok_and(|found| found.is_some());
     if is(
@@ -141,9 +151,6 @@ fn focus_on(element: &Element) -> Focus {
         "input:not([type=range]):not([type=checkbox]), textarea, select, [contenteditable]",
     ) {
         Focus::Text
-    } else if within("[role=menu]") || browser::find("[role=menu]:popover-open").is_some() {
-        // A menu that has just opened gets the focus a moment later.
-        Focus::Elsewhere
     } else if let Some(id) = focused_node(element) {
         Focus::Node(id)
     } else if is(element, "[role=slider]") {
@@ -169,11 +176,10 @@ fn close_around(element: &Element) -> bool {
     true
 }
 
-/// Closes the question before an action, unless Escape belongs to a text field or an open menu. Returns whether it did.
+/// Closes the question before an action, unless Escape belongs to a text field. Returns whether it did.
 fn decline_question(focused: Option<&Element>) -> bool {
-    let declines = app().panel.borrow().confirmation.is_some()
-        && focused.is_none_or(|element| focus_on(element) != Focus::Text)
-        && browser::find("[role=menu]:popover-open").is_none();
+    let declines =
+        app().panel.borrow().confirmation.is_some() && focused.is_none_or(|element| focus_on(element) != Focus::Text);
     if declines {
         app().request(Request::Decline);
     }
@@ -190,7 +196,7 @@ fn toggle(id: NodeId) -> bool {
         {
             focus(&format!("[data-node=\"{}\"]", id.0));
         }
-        super::ring::node_menu::press(id);
+        super::ring::node_acts::press(id);
     }
     known
 }

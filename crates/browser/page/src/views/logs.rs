@@ -1,6 +1,5 @@
 //! The logs of all nodes side by side: a column for each entry, a row for each node. Only the visible part is drawn.
 
-pub(crate) mod commit;
 mod painter;
 
 use std::cell::Cell;
@@ -21,10 +20,9 @@ use super::common::widgets;
 use super::glossary::{self, Spot};
 use crate::control::app::app;
 use crate::state::glossary::words::{self, EntryPart};
-use crate::state::inspector::selection::Selection;
+use crate::state::inside::selection::Selection;
 use crate::state::logs::entry::summary;
 use crate::state::why;
-use commit::WhyNot;
 
 /// The width of the node names.
 const LEFT: f64 = 88.0;
@@ -104,7 +102,6 @@ pub(crate) fn Logs() -> impl IntoView {
                     <canvas node_ref=handle.canvas aria-hidden="true" on:click=widgets::on(move |event: MouseEvent| handle.click(&event))></canvas>
                 </div>
             </div>
-            <WhyNot />
         </section>
     }
 }
@@ -248,7 +245,7 @@ impl Handle {
             changes: app.signals.changes.get_untracked(),
             selected: match app.signals.selected.get_untracked() {
                 Selection::Entry(_, index) => Some(index),
-                _ => None,
+                _ => asking::questions().meant.with_untracked(|cells| Some(cells.first()?.1)),
             },
         };
         if self.drawn.with_value(|drawn| *drawn == next) {

@@ -1,16 +1,16 @@
 //! The ring: buttons for nodes and links, on top of the picture that [`painter`] draws.
 //!
 //! Three things can lie under a click. A line drawn around nodes ([`lasso`]) comes first, then a message
-//! ([`message_menu`]), then the nodes and links of this file.
+//! ([`message_clicks`]), then the nodes and links of this file.
 
 pub(crate) mod free_room;
 pub(crate) mod geometry;
 pub(crate) mod lasso;
 pub(crate) mod links;
 pub(crate) mod members;
-pub(crate) mod message_menu;
+pub(crate) mod message_clicks;
 pub(crate) mod messages;
-pub(crate) mod node_menu;
+pub(crate) mod node_acts;
 pub(crate) mod notes;
 pub(crate) mod painter;
 pub(crate) mod picture;
@@ -27,19 +27,20 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, Event};
 
 use super::asking;
+use super::common::canvas;
 use super::common::widgets::{self, act, flag, text};
-use super::common::{canvas, menu};
 use super::glossary::{self, Spot};
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::glossary::words;
+use crate::state::inside::selection::Selection;
 use crate::state::ring::availability::deposed_leader;
 use crate::state::ring::captions::{Caption, CaptionClaim, caption};
 use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
 use geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
 use messages::message_at;
-use node_menu::{NodeMenu, press};
+use node_acts::press;
 use painter::would_flicker;
 
 /// How far from a timer or a message the pointer is still on it, as a part of the stage's width.
@@ -264,7 +265,7 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
         Some(node) if would_flicker(screen.is_calm(), node) => "var(--dim)".to_owned(),
         node => canvas::term_variable(node.map_or(Term(0), Node::term)),
     });
-    let menu_id = format!("menu-{}", id.0);
+
     let size = match count {
         0..=LARGE_MAX => "seat",
         7..=9 => "seat several",
@@ -279,13 +280,7 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
                 data-node=id.0.to_string() data-why=why::of_state(id) data-word=seen(|look| look.word.to_owned()) data-marks="timer heartbeat stretch configuration" on:click=toggle
                 on:contextmenu=widgets::on(move |event: web_sys::MouseEvent| {
                     event.prevent_default();
-                    menu::open_menu(&format!("menu-{}", id.0));
-                })
-                // Where the menu opens as the button goes down, Firefox closes it as the button comes up.
-                on:auxclick=widgets::on(move |event: web_sys::MouseEvent| {
-                    if event.button() == 2 {
-                        menu::open_menu(&format!("menu-{}", id.0));
-                    }
+                    asking::open_card(Selection::Node(id));
                 })>
                 <span aria-hidden="true">{seen(|look| look.sign)}</span>
                 <span class="letter" aria-hidden="true">{seen(|look| look.letter)}</span>
@@ -306,10 +301,8 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
                 <span>{source.text(move |screen| caption_of(screen, id).more)}</span>
             </div>
             {source.is_page().then(|| view! {
-            <button class="menu-button" aria-label=format!("Menu of {id}") aria-haspopup="menu" popovertarget=menu_id.clone()
-                on:click=act(move || menu::place_menu(&format!("menu-{}", id.0)))>"⋯"</button>
-            <NodeMenu id menu_id />
-            }.into_any())}
+            <button class="node-more" aria-label=format!("Card of {id}") title="Look inside, pause, isolate…"
+                on:click=act(move || asking::open_card(Selection::Node(id)))>"⋯"</button> }.into_any())}
         </div>
     }
 }

@@ -3,7 +3,7 @@
 pub(crate) mod exhaustive;
 pub(crate) mod guarantees;
 pub(crate) mod paper;
-mod paper_code;
+pub(crate) mod paper_code;
 pub(crate) mod verdict;
 
 use leptos::prelude::*;

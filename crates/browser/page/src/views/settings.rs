@@ -114,7 +114,7 @@ fn ClusterSettings() -> impl IntoView {
             </select>
             <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || app().change_founders(chosen.get_untracked()))>"Change"</button>
         </label>
-        <p class="hint">"To grow or shrink this cluster, use Add node and Remove. They are at the ring, or in the menu of a node (⋯). Another number here opens another cluster, founded by so many nodes. This cluster keeps its logs, and the page reloads."</p>
+        <p class="hint">"To grow or shrink this cluster, use Add node and Remove. They are at the ring, or on the card of a node (⋯). Another number here opens another cluster, founded by so many nodes. This cluster keeps its logs, and the page reloads."</p>
         <label class="row"><span>"When the page opens"</span>
             <select aria-label="When the page opens" on:change=widgets::on(|event| {
                 let all = event_target_value(&event) == "all";

@@ -3,6 +3,7 @@
 //! Both layouts have the same document. `www/later/simple.css` hides what a layout does not show, and reads from the
 //! attribute `data-needs` which controls and marks are needed now.
 
+mod counts;
 mod episodes;
 mod headline;
 mod lanes;
@@ -18,6 +19,7 @@ mod you;
 use leptos::prelude::*;
 use page_protocol::LessonView;
 
+pub(super) use self::counts::Counts;
 pub(super) use self::episodes::Episodes;
 pub(super) use self::headline::Headline;
 pub(super) use self::log_table::LogTable;

@@ -109,7 +109,7 @@ pub(crate) fn Timeline() -> impl IntoView {
 fn explain_marks() {
     /// The free space above and below the pointer, in pixels.
     const CLEAR_PX: f64 = 14.0;
-    /// Half the width of an explanation, in pixels. Beside the timeline, it would cover the inspector's actions on the mark.
+    /// Half the width of an explanation, in pixels. Beside the timeline, it would cover the card's actions on the mark.
     const HALF_WIDTH_PX: f64 = 165.0;
     glossary::explain_picture(".timeline-view", |area, x, y| {
         let app = app();

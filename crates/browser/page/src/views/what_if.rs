@@ -20,7 +20,7 @@ use super::common::widgets::{self, act, flag, item, list, text};
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::what_if::episodes::{Episodes, ask};
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::SideTab;
 
 const OFFERS_MAX: usize = 3;
 

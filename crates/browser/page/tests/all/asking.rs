@@ -24,7 +24,7 @@ use crate::tab::{LIVE_NODES, Tab};
 /// The width of the table of the logs: about five entries.
 const ROOM: u32 = 150;
 
-fn with_faults(seed: u64) -> Scenario {
+pub(crate) fn with_faults(seed: u64) -> Scenario {
     let options = with_every_fault(if seed.is_multiple_of(2) { 3 } else { 5 }, 5, 3);
     Scenario::drawn(seed, options)
 }
@@ -162,7 +162,7 @@ fn on_node(cluster: &Cluster, node: &Node) -> Click {
         Some(CaptionClaim::Leads) => ("leader", format!("Why does {id} lead {term}?"), " won "),
         Some(CaptionClaim::Outdated) => ("old leader", format!("Why does {id} lead {term}?"), "still believes"),
         Some(CaptionClaim::Listens) => ("learner", format!("Why is {id} a learner?"), ""),
-        Some(CaptionClaim::Candidate(_)) => ("candidate", format!("Why is {id} a candidate?"), ""),
+        Some(CaptionClaim::Candidate) => ("candidate", format!("Why is {id} a candidate?"), ""),
         _ if node.role() == Some(Role::PreCandidate) => ("pre-vote", format!("Why does {id} ask for pre-votes?"), ""),
         _ => ("follower", format!("Why is {id} a follower?"), ""),
     };
@@ -176,10 +176,10 @@ fn on_entries(cluster: &Cluster) -> Vec<Click> {
         for cell in row.cells {
             let index = cell.index;
             let (kind, title) = match cell.is_committed {
-                false => ("outlined", format!("Why is entry {index} not committed on {id}?")),
-                true if index > node.status.as_ref().unwrap().commit_index => {
-                    ("remembered", format!("Why is entry {index} committed on {id}?"))
+                false if index <= node.last_committed() => {
+                    ("forgotten", format!("Why is entry {index} committed on {id}?"))
                 }
+                false => ("outlined", format!("Why is entry {index} not committed on {id}?")),
                 true => ("filled", format!("Why does {id} know that entry {index} is committed?")),
             };
             let kind = format!("{kind} entry{}", if node.is_up() { "" } else { " of a crashed node" });
@@ -347,7 +347,7 @@ fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
         "old leader",
         "filled entry",
         "outlined entry",
-        "remembered entry of a crashed node",
+        "forgotten entry of a crashed node",
         "item",
         "copy",
         "no queues",
@@ -469,6 +469,12 @@ fn a_crashed_or_restarted_node_has_the_same_entries_filled_in_the_present_and_in
         }
         tab.send(ToRecorder::Do(Request::LookAt(Some(at))));
         assert_eq!(filled(tab.cluster()), filled(&present), "{at}");
-        assert!(tenth < 7 || filled(&present)[1].len() >= 4, "{at}");
+        let [then, now] = [tab.cluster(), &present].map(|cluster| cluster.node(follower).unwrap());
+        assert_eq!(then.last_committed(), now.last_committed(), "{at}");
+        assert!(tenth < 7 || now.last_committed() >= LogIndex(4), "{at}");
+        assert!(
+            now.is_up() || filled(&present)[1].is_empty(),
+            "a crash erases the commit index: {at}"
+        );
     }
 }

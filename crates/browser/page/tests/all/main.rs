@@ -1,6 +1,7 @@
 //! All integration tests of the page's state, in one program.
 
 mod asking;
+mod cards;
 mod citations;
 mod claims;
 mod colours;

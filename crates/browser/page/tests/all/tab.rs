@@ -151,6 +151,16 @@ impl Tab {
         recorder::why::explain(&self.recorder.recording, question, None)
     }
 
+    /// Returns the encoded content of a card, or why there is none.
+    pub(crate) fn card(&mut self, request: &story::cards::CardRequest) -> Result<Vec<u8>, String> {
+        let question = Question::Card(node::codec::encode(request));
+        self.send(ToRecorder::Ask { number: 0, question });
+        match self.answer.take() {
+            Some(Answer::Bytes(bytes)) => Ok(bytes),
+            other => Err(format!("{other:?} for {request:?}")),
+        }
+    }
+
     /// Returns the encoded answer to a request about episodes.
     pub(crate) fn ask(&mut self, request: &story::requests::EpisodeRequest) -> Vec<u8> {
         let question = Question::Episode(node::codec::encode(request));

@@ -10,11 +10,11 @@ use trace::UserAction;
 use crate::tab::Tab;
 use crate::told_runs::{checked_story, look_at, tab, text};
 
-fn learn(tab: &mut Tab, request: LearnRequest) {
+pub(crate) fn learn(tab: &mut Tab, request: LearnRequest) {
     tab.send(ToRecorder::Learn(request));
 }
 
-fn open(name: &str) -> Tab {
+pub(crate) fn open(name: &str) -> Tab {
     let path = format!(
         "{}/../../../www/texts/en/lessons/{name}.txt",
         env!("CARGO_MANIFEST_DIR")

@@ -41,7 +41,7 @@ impl Recording {
         let is_about_nodes = matches!(
             message,
             ToRecorder::Ask {
-                question: Question::Why(..) | Question::Episode(_) | Question::FutureStart(_),
+                question: Question::Why(..) | Question::Card(_) | Question::Episode(_) | Question::FutureStart(_),
                 ..
             }
         );

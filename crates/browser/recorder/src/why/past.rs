@@ -184,20 +184,35 @@ impl<'a> Past<'a> {
 
     /// Returns the last step with a decision that `is_wanted` accepts, within a few seconds before an instant.
     pub(super) fn last_step(&self, at: Instant, is_wanted: impl Fn(&Event) -> bool) -> Option<Step> {
+        let (position, steps) = self.find(at, &|event| matches!(event, NodeEvent::Raft(event) if is_wanted(event)))?;
+        self.step(position, steps)
+    }
+
+    /// Like [`Past::last_step`] for any event. Also returns the node before that step.
+    pub(super) fn last_step_with_start(
+        &self,
+        at: Instant,
+        is_wanted: &dyn Fn(&NodeEvent) -> bool,
+    ) -> Option<(Node, Step)> {
+        let (position, steps) = self.find(at, is_wanted)?;
+        Some((self.before(position, steps)?.0.into_node(), self.step(position, steps)?))
+    }
+
+    /// Returns the stretch of the last such event, and the number of its step there.
+    fn find(&self, at: Instant, is_wanted: &dyn Fn(&NodeEvent) -> bool) -> Option<(usize, usize)> {
         let mut latest_first = (0..=self.position(at)?).rev().take(STRETCHES_SEARCHED_MAX);
         latest_first.find_map(|position| {
             let (mut replay, until) = self.replay(position, at)?;
             let (mut steps, mut found) = (0, None);
             while replay.advance(until) {
                 steps += 1;
-                let is_found = |event: &NodeEvent| matches!(event, NodeEvent::Raft(event) if is_wanted(event));
-                found = if replay.events().any(is_found) {
+                found = if replay.events().any(is_wanted) {
                     Some(steps)
                 } else {
                     found
                 };
             }
-            self.step(position, found?)
+            Some((position, found?))
         })
     }
 
@@ -246,12 +261,18 @@ impl<'a> Past<'a> {
         is_new && (view.role, view.leader, view.commit_index) == (Role::Follower, None, view.snapshot_index())
     }
 
-    /// Returns the last of so many steps of a stretch.
-    fn step(&self, position: usize, steps: usize) -> Option<Step> {
+    /// Replays all but the last of so many steps of a stretch.
+    fn before(&self, position: usize, steps: usize) -> Option<(StretchReplay<'a>, Instant)> {
         let (mut replay, until) = self.replay(position, Instant::NEVER)?;
         for _ in 1..steps {
             replay.advance(until);
         }
+        Some((replay, until))
+    }
+
+    /// Returns the last of so many steps of a stretch.
+    fn step(&self, position: usize, steps: usize) -> Option<Step> {
+        let (mut replay, until) = self.before(position, steps)?;
         let arriving = replay.node().arriving().collect();
         let is_by_hand = matches!(replay.next_step(), Some(Input::Take(_, NodeInput::FireTimer)));
         replay.advance(until);

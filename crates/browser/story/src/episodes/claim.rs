@@ -210,7 +210,7 @@ pub enum Claim {
         is_taken: bool,
     },
 
-    /// The leader's configuration now has the node as a learner.
+    /// The leader's configuration now plans that the node, a new or an old learner, becomes a voter.
     Learns { leader: NodeId, node: NodeId },
     /// The leader's configuration now plans that the node is no voter.
     PlansLeave { leader: NodeId, node: NodeId },

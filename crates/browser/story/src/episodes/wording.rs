@@ -168,7 +168,9 @@ fn text(claim: &Claim) -> String {
             }
         }
         C::Committed { all: 1, .. } => "No other node votes, so the entry is committed.".to_owned(),
-        C::Committed { copies, all, .. } => format!("A majority, {copies} of {all}, has it. It is committed."),
+        C::Committed { copies, all, .. } => {
+            format!("A majority, {copies} of {all}, has confirmed it. It is committed.")
+        }
         C::CannotCommit {
             leader,
             write,
@@ -260,7 +262,7 @@ fn text(claim: &Claim) -> String {
             }
         }
 
-        C::Learns { node, .. } => format!("{node} is now a learner. First it must catch up."),
+        C::Learns { node, .. } => format!("{node} will get a vote. First it must catch up, as a learner."),
         C::PlansLeave { leader, node } if leader == node => {
             format!("{leader} notes in its log that it will give up its vote.")
         }

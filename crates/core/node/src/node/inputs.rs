@@ -1,11 +1,14 @@
 //! How a node processes each input.
 
+use ftqueue::Command;
 use netem::LinkSettings;
-use raft_core::{Input, NodeId, Outcome, PENDING_REQUESTS_MAX};
+use raft_core::{Input, Message, NodeId, Outcome, PENDING_REQUESTS_MAX};
 
 use super::{Node, NodeInput, NodeOutbox, WriteId};
 use crate::codec;
-use crate::protocol::{AdminRequest, DropReason, MessageAction, MessageId, NodeEvent, Reply, Request, RequestId};
+use crate::protocol::{
+    AdminRequest, Arriving, DropReason, MessageAction, MessageId, NodeEvent, Reply, Request, RequestId,
+};
 
 impl Node {
     pub(super) fn set_link(&mut self, peer: NodeId, settings: LinkSettings) {
@@ -88,6 +91,16 @@ impl Node {
                 self.apply_input(self.now, input, out);
             }
         }
+    }
+
+    /// Returns the messages in flight to this node: received by the host, and not yet due.
+    pub fn arriving(&self) -> impl Iterator<Item = Arriving> {
+        self.inbound.waiting()
+    }
+
+    /// Returns the whole content of a message in flight to this node.
+    pub fn arriving_message(&self, message: MessageId) -> Option<&Message<Command>> {
+        self.inbound.content(message)
     }
 
     /// Returns the requests that the node has received and not answered, oldest first.

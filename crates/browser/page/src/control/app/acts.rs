@@ -160,7 +160,7 @@ impl App {
                 "The server of this page may have stopped. Start ftq again, or check the connection. Then press the node."
             }
             Remedy::Restart => "Press it to start it again.",
-            Remedy::Wipe => "It cannot take part until its disk is wiped. Its menu has this command.",
+            Remedy::Wipe => "It cannot take part until its disk is wiped. Its card (⋯) has this command.",
             Remedy::Reload => "Reload the page.",
         };
         let why = if why.contains("unreachable") {

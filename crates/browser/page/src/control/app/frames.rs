@@ -60,7 +60,7 @@ impl App {
     }
 
     /// Asks for one new frame, for a change that also occurs in an idle cluster.
-    pub(super) fn redraw(&self) {
+    pub(crate) fn redraw(&self) {
         self.frames.changed.set(true);
         self.wake();
     }

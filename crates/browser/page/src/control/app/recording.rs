@@ -19,7 +19,7 @@ use crate::control::browser::site_storage::site_name;
 use crate::control::layout::Layout;
 use crate::control::learn::learning;
 use crate::control::nodes::previous_page;
-use crate::state::inspector::selection::Selection;
+use crate::state::inside::selection::Selection;
 use crate::state::notices::Notice;
 use crate::state::stage::player::Command;
 
@@ -258,10 +258,11 @@ impl App {
                 learning::link_in_address(None);
                 self.open_cluster(&cluster, (states.is_some() || !down.is_empty()).then_some(&down));
             }
-            FromRecorder::Chosen(chosen) => self.select(match chosen {
-                Some((title, lines)) => Selection::Event { title, lines },
-                None => Selection::Leader,
-            }),
+            FromRecorder::Chosen(Some((title, lines))) => self.select(Selection::Event { title, lines }),
+            // The timeline ends only its own selection. A person may have opened another card meanwhile.
+            FromRecorder::Chosen(None) if matches!(self.signals.selected.get_untracked(), Selection::Event { .. }) => {
+                self.select(Selection::Leader)
+            }
             FromRecorder::HoldTime => drop(self.hold_time()),
             FromRecorder::ChosenNode(node) => self.select(Selection::Node(node)),
             // All other messages belong to the panel.

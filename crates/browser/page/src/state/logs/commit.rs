@@ -13,12 +13,12 @@ use crate::state::ring::availability::availability;
 /// How old a refusal may be to explain a held entry, in virtual microseconds.
 const REFUSAL_US_MAX: u64 = 2_000_000;
 
-/// The content of the box below the logs.
+/// What a card says about the commit of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitExplanation {
     /// Whether something prevents the entry from being committed.
     pub held: bool,
-    /// The term whose colour the box has.
+    /// The term whose colour the copies have.
     pub term: Term,
     /// The question or the statement.
     pub title: CommitClaim,

@@ -1,4 +1,4 @@
-//! Describes log entries: in a word for the picture of the logs, and in full for the inspector.
+//! Describes log entries: in a word for the picture of the logs, and in full for the card.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -66,7 +66,7 @@ pub fn is_in_snapshot(node: &Node, index: LogIndex) -> bool {
         .is_some_and(|status| index <= status.snapshot_index)
 }
 
-/// What the inspector claims about an entry of a node.
+/// What the card claims about an entry of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EntryClaim {
     /// Whether it is on the node's disk.
@@ -115,38 +115,20 @@ impl Display for EntryClaim {
     }
 }
 
-/// A title, and the lines that explain it.
-pub type About = (String, Vec<String>);
-
-/// Explains the entry at `index` of a node's log.
-pub fn about(cluster: &Cluster, node: &Node, index: LogIndex) -> About {
-    match node.entry(index) {
-        Some(entry) => about_entry(cluster, node, index, entry),
-        None if is_in_snapshot(node, index) => about_snapshot(node),
-        None if index <= node.snapshot_index => (
-            format!("Entry {index} of {}", node.id),
-            vec!["In the past, the page shows only the end of a long log.".to_owned()],
-        ),
-        None => (
-            format!("Entry {index} of {}", node.id),
-            vec!["This node does not have it.".to_owned()],
-        ),
-    }
-}
-
-fn about_snapshot(node: &Node) -> About {
-    (
-        format!("The snapshot of {}", node.id),
-        vec![
+/// Returns the lines that explain the entry at `index` of a node's log, beyond its [`claims`].
+pub fn about(node: &Node, index: LogIndex) -> Vec<String> {
+    match (node.entry(index), &node.status) {
+        (Some(entry), _) => about_entry(node, index, entry),
+        (None, Some(status)) if index <= status.snapshot_index => vec![
             format!(
                 "It replaces entries 1 to {}: they were committed, applied and then deleted (§7).",
-                node.status
-                    .as_ref()
-                    .map_or(node.snapshot_index, |status| status.snapshot_index)
+                status.snapshot_index
             ),
             "A follower that lacks some of them receives this snapshot instead (figure 13).".to_owned(),
         ],
-    )
+        _ if index <= node.snapshot_index => vec!["In the past, the page shows only the end of a long log.".to_owned()],
+        _ => vec!["This node does not have it.".to_owned()],
+    }
 }
 
 /// Returns the session and the number of a client's write. A write that the client sent twice can be in the log twice,
@@ -166,9 +148,8 @@ pub fn repeated(node: &Node, index: LogIndex) -> Option<LogIndex> {
     same.next()
 }
 
-fn about_entry(cluster: &Cluster, node: &Node, index: LogIndex, entry: &Entry<Command>) -> About {
-    let mut lines = vec![entry.to_string(), format!("added by the leader of {}", entry.term)];
-    lines.extend(claims(cluster, node, index).iter().map(EntryClaim::to_string));
+fn about_entry(node: &Node, index: LogIndex, entry: &Entry<Command>) -> Vec<String> {
+    let mut lines = vec![format!("{entry}, added by the leader of {}", entry.term)];
     if matches!(
         entry.payload,
         Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. })
@@ -193,7 +174,7 @@ fn about_entry(cluster: &Cluster, node: &Node, index: LogIndex, entry: &Entry<Co
             "The client got no answer and sent this write again. It is the same write as entry {first}, and counts once (§8)."
         ));
     }
-    (format!("Entry {index} of {}", node.id), lines)
+    lines
 }
 
 fn purpose(configuration: &Configuration) -> &'static str {
@@ -231,7 +212,7 @@ mod tests {
         let node = cluster.nodes().next().unwrap();
         assert_eq!(repeated(node, LogIndex(3)), Some(LogIndex(1)));
         assert_eq!(repeated(node, LogIndex(2)), None);
-        let (_, lines) = about(&cluster, node, LogIndex(3));
+        let lines = about(node, LogIndex(3));
         assert!(
             lines
                 .iter()

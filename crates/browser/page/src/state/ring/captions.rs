@@ -3,7 +3,6 @@
 use raft_core::{Duration, Instant, Role};
 use story::cluster::{Cluster, Node};
 use story::diagnosis::outdated_by;
-use story::quorum::Tally;
 
 /// What the words at a node claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,8 +19,8 @@ pub enum CaptionClaim {
     Outdated,
     /// Its vote does not count.
     Listens,
-    /// It is a candidate, and has counted these votes.
-    Candidate(Tally),
+    /// It is a candidate.
+    Candidate,
     /// All its links are cut.
     CutOff,
     /// It asks for pre-votes.
@@ -74,10 +73,7 @@ pub fn caption_claim(cluster: &Cluster, node: &Node, timers_at: Option<Instant>)
         Some(Role::Leader) if outdated_by(cluster, node).is_some() => CaptionClaim::Outdated,
         Some(Role::Leader) => CaptionClaim::Leads,
         _ if node.non_voter().is_some() => CaptionClaim::Listens,
-        Some(Role::Candidate) => {
-            let votes = node.status.as_ref().map_or(&[][..], |status| &status.votes);
-            CaptionClaim::Candidate(cluster.tally_for(node, &|voter| votes.contains(&voter.id)))
-        }
+        Some(Role::Candidate) => CaptionClaim::Candidate,
         _ if timers_at.is_none() && cluster.is_isolated(node.id) => CaptionClaim::CutOff,
         Some(Role::PreCandidate) => CaptionClaim::AsksAround,
         _ => CaptionClaim::Waits(time_left(node, timers_at?)?),
@@ -94,8 +90,7 @@ impl CaptionClaim {
             CaptionClaim::Leads => ("leader".to_owned(), String::new()),
             CaptionClaim::Outdated => ("old leader".to_owned(), "does not know it yet".to_owned()),
             CaptionClaim::Listens => ("learner".to_owned(), "has no vote".to_owned()),
-            CaptionClaim::Candidate(Tally { needed: 1, .. }) => ("candidate".to_owned(), String::new()),
-            CaptionClaim::Candidate(tally) => ("candidate".to_owned(), format!("needs {} votes", tally.needed)),
+            CaptionClaim::Candidate => ("candidate".to_owned(), String::new()),
             CaptionClaim::CutOff => ("cut off".to_owned(), String::new()),
             CaptionClaim::AsksAround => ("pre-vote".to_owned(), String::new()),
             CaptionClaim::Waits(left) => (format!("timer: {} ms", trace::timer_ms(left)), String::new()),

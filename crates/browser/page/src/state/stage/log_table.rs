@@ -22,6 +22,10 @@ const NUMBER_PADDING_WIDTH: u32 = 8;
 /// The least width of a cell with a term. The twelve columns of the paper's figure 7 then fit a narrow table.
 const TERM_WIDTH_MIN: u32 = 17;
 
+/// The width of a snapshot with its word, and with its sign alone. The word needs a table of three times its width.
+pub const SNAPSHOT_WORD_WIDTH: u32 = 60;
+const SNAPSHOT_SIGN_WIDTH: u32 = 21;
+
 /// How much the table says of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
@@ -55,6 +59,8 @@ pub struct Row {
     pub folded: u64,
     /// Its other entries. What it lacks has no cell.
     pub cells: Vec<Cell>,
+    /// The last entry of its snapshot, and the width of the box that stands for all entries up to that one.
+    pub snapshot: Option<(LogIndex, u32)>,
 }
 
 /// An entry of a node.
@@ -68,7 +74,7 @@ pub struct Cell {
     pub term: Option<Term>,
     /// What it does.
     pub content: Content,
-    /// Whether the node knows that it is committed, or knew before a crash.
+    /// Whether the node knows that it is committed. A crash erases that, except for the entries of a snapshot.
     pub is_committed: bool,
     /// Whether the table marks it as only in the node's memory.
     pub is_unflushed: bool,
@@ -187,7 +193,13 @@ impl Column {
 pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
     let nodes: Vec<&Node> = cluster.nodes().filter(|node| !node.is_removed()).collect();
     let last = nodes.iter().map(|node| node.last_index()).max().unwrap_or_default();
-    let fold_width = text_width(last.to_string().len() + 1);
+    let snapshot_of = |node: &Node| Some(node.status.as_ref()?.snapshot_index).filter(|index| *index > LogIndex::ZERO);
+    let snapshot_width = match nodes.iter().find_map(|node| snapshot_of(node)) {
+        None => 0,
+        Some(_) if room >= 3 * SNAPSHOT_WORD_WIDTH => SNAPSHOT_WORD_WIDTH,
+        Some(_) => SNAPSHOT_SIGN_WIDTH,
+    };
+    let fold_width = snapshot_width + text_width(last.to_string().len() + 1);
     let (mut columns, mut used) = (Vec::new(), 0);
     for column in (1..=last.0)
         .rev()
@@ -205,10 +217,28 @@ pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
     }
 
     let fold_width = if is_folded { fold_width } else { 0 };
-    let row = |node: &&Node| Row {
-        id: node.id,
-        folded: node.last_index().0.min(last.0 - columns.len() as u64),
-        cells: Vec::new(),
+    let row = |node: &&Node| {
+        let folded = node.last_index().0.min(last.0 - columns.len() as u64);
+        let covered = |index| {
+            columns
+                .iter()
+                .filter(|it| it.index <= index)
+                .map(|it| it.width)
+                .sum::<u32>()
+        };
+        let width = |index: LogIndex| {
+            if index.0 < folded {
+                snapshot_width
+            } else {
+                fold_width + covered(index)
+            }
+        };
+        Row {
+            id: node.id,
+            folded,
+            cells: Vec::new(),
+            snapshot: snapshot_of(node).map(|index| (index, width(index))),
+        }
     };
     let mut rows: Vec<Row> = nodes.iter().map(row).collect();
     let mut terms: Vec<(Vec<Term>, u32)> = Vec::new();
@@ -244,7 +274,14 @@ fn cell(node: &Node, index: LogIndex, width: u32, content: Option<Content>, is_u
         width,
         term: node.entry(index).map(|entry| entry.term),
         content: content.unwrap_or(Content::InSnapshot),
-        is_committed: index <= node.last_committed(),
+        is_committed: node.status.as_ref().is_some_and(|status| {
+            index
+                <= if node.is_up() {
+                    status.commit_index
+                } else {
+                    status.snapshot_index
+                }
+        }),
         is_unflushed,
     }
 }
@@ -336,6 +373,29 @@ mod tests {
         let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| cell.content.clone()).collect();
         let (first, other) = (|| Content::NoOp, || Content::Blank);
         assert_eq!(contents, [first(), other(), other(), first(), other()]);
+    }
+
+    #[test]
+    fn a_snapshot_takes_the_room_of_its_entries_so_that_the_columns_stay_in_line() {
+        let log: Vec<_> = (1..=12).map(|item| push(1, item)).collect();
+        for (base, room) in (1..=12).flat_map(|base| [100, 200, 600].map(|room| (base, room))) {
+            let mut cluster = with_logs(&[&log, &log[base as usize..]]);
+            cluster.set(NodeId(2), |node| {
+                node.snapshot_index = LogIndex(base);
+                node.status.as_mut().unwrap().snapshot_index = LogIndex(base);
+            });
+            let LogTable { fold_width, rows, .. } = log_table(&cluster, room, Detail::Plain);
+            let (index, width) = rows[1].snapshot.unwrap();
+            assert_eq!((rows[0].snapshot, index.0), (None, base));
+            let replaced: u32 = rows[0]
+                .cells
+                .iter()
+                .filter(|it| it.index <= index)
+                .map(|it| it.width)
+                .sum();
+            let count_width = if base < rows[1].folded { text_width(3) } else { 0 };
+            assert_eq!(width + count_width, fold_width + replaced, "{base} in {room}");
+        }
     }
 
     #[test]

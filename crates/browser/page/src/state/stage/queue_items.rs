@@ -2,7 +2,7 @@
 
 use ftqueue::{Label, Operation, QueueId, Write};
 use node::protocol::QueueSummary;
-use raft_core::NodeId;
+use raft_core::{LogIndex, NodeId};
 use story::cluster::Cluster;
 use story::diagnosis::queue_source;
 use story::journal::{OpenCall, QueueName};
@@ -19,6 +19,18 @@ pub enum Shown {
 /// Returns the queues of the cluster.
 pub fn queues(cluster: &Cluster) -> &[QueueSummary] {
     queue_source(cluster).map_or(&[], |node| &node.queues.queues)
+}
+
+/// Reports whether no running node has the queues in its memory, although committed entries on the disks will rebuild them.
+pub fn are_only_on_disks(cluster: &Cluster) -> bool {
+    let mut running = cluster
+        .nodes()
+        .filter(|node| node.is_up())
+        .filter_map(|node| node.status.as_ref());
+    let committed = cluster.commit_index();
+    committed > LogIndex::ZERO
+        && cluster.nodes().any(|node| !node.is_in_memory())
+        && running.all(|status| status.last_applied == status.snapshot_index && status.last_applied < committed)
 }
 
 /// Returns the queue that the simple layout shows: the wanted one, or else the first one that does not have the label

@@ -1,4 +1,4 @@
-//! The way to the views that answer questions: *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, the searches of
+//! The way to the views that answer questions: the cards, *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, the searches of
 //! all states, and the lesson editor. The first screen needs none of them, so they arrive after it: see [`crate::views::layout::lazy_views`].
 //!
 //! Other views reach them only through [`call`] and [`slot`]. A direct call would put their code into the first screen's module.
@@ -11,8 +11,8 @@ use raft_core::Rule;
 /// What other views need of them.
 #[derive(Clone, Copy)]
 pub(crate) struct QuestionViews {
-    /// Asks why, and shows the answer.
-    pub(crate) ask_why: fn(String),
+    /// Asks why, and shows the answer. Without a question, it asks about the shown sentence.
+    pub(crate) ask_why: fn(Option<String>),
     pub(crate) open_logs: fn(),
     pub(crate) open_picture: fn(),
     pub(crate) copy_link: fn(),

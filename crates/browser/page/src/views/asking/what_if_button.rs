@@ -6,7 +6,7 @@ use super::questions;
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::learn::learning::learning;
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::SideTab;
 use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{Flag, act};
 

@@ -43,6 +43,11 @@ pub(crate) fn panel_flag(look: impl Fn(&Panel) -> bool + Send + 'static) -> Flag
     follow(app().signals.panel, move |app| look(&app.panel.borrow()))
 }
 
+/// Returns the value of a signal, or the default if its view is gone. A nested part of a removed view can be updated once more.
+pub(crate) fn current<T: Default>(signal: impl Get<Value = T>) -> T {
+    signal.try_get().unwrap_or_default()
+}
+
 /// Returns an instant as the clock shows it, rounded to milliseconds.
 pub(crate) fn clock(at: Instant) -> String {
     trace::seconds(at)

@@ -169,9 +169,6 @@ pub(crate) fn look_again() {
 }
 
 fn focused(event: Event) {
-    if is_in(&event, "[role=menu]") {
-        return close();
-    }
     let Some(element) = target(&event).filter(|element| element.matches(":focus-visible").unwrap_or_default()) else {
         return;
     };
@@ -235,10 +232,7 @@ fn close() {
 
 fn show(spot: Option<Spot>, input: Input) {
     let is_known = |spot: &Spot| spot.keys.split(' ').any(|key| untrack(glossary).word(key).is_some());
-    let has_menu = browser::find("[role=menu]:popover-open").is_some();
-    let next = spot
-        .filter(|spot| is_known(spot) && !has_menu)
-        .map(|spot| (spot, input));
+    let next = spot.filter(is_known).map(|spot| (spot, input));
     if next == shown() {
         return;
     }

@@ -13,7 +13,7 @@ use super::glossary;
 use crate::control::browser;
 
 /// Elements that act on a tap. Their texts are not explained.
-pub(super) const CONTROLS: &str = "button, a, summary, input, select, textarea, [role=menu]";
+pub(super) const CONTROLS: &str = "button, a, summary, input, select, textarea";
 
 /// Something to explain, with its place in the window in pixels.
 #[derive(Clone, Debug, PartialEq)]

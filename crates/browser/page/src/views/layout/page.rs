@@ -11,7 +11,7 @@ use crate::control::app::{app, link};
 use crate::control::language::translated;
 use crate::control::learn::teaching::editor;
 use crate::control::{browser, history, script_api};
-use crate::views::asking::{self, AskingHint, WhyButton, question_views};
+use crate::views::asking::{self, WhyButton, question_views};
 use crate::views::common::panel_tabs::PanelTabs;
 use crate::views::common::screen::Source;
 use crate::views::common::{canvas, focus};
@@ -24,7 +24,7 @@ use crate::views::queue::queues::Queues;
 use crate::views::ring::lasso::Lasso;
 use crate::views::ring::links::Partitions;
 use crate::views::ring::members::{AddButtons, CancelChange, FixedMembersDialog, Memberships};
-use crate::views::ring::message_menu::MessageMenu;
+use crate::views::ring::message_clicks;
 use crate::views::ring::messages;
 use crate::views::ring::notes::RingNotes;
 use crate::views::ring::{Ring, RingFoot, StartAll};
@@ -34,7 +34,9 @@ use crate::views::settings::Settings;
 use crate::views::settings::delete_dialogs::DeleteDialogs;
 use crate::views::share::FileToOpen;
 use crate::views::share::embedding::{self, EmbedDialog, WholePage};
-use crate::views::stage::{self, CutButton, Episodes, LayoutButton, LogTable, StageFoot, StoryPanel, Walls, You};
+use crate::views::stage::{
+    self, Counts, CutButton, Episodes, LayoutButton, LogTable, StageFoot, StoryPanel, Walls, You,
+};
 use crate::views::timeline::Timeline;
 use crate::views::timeline::runs::Runs;
 use crate::views::timeline::toolbar::Toolbar;
@@ -57,13 +59,15 @@ pub(crate) fn mount() {
     if let Some(starting) = browser::document().get_element_by_id("starting") {
         starting.remove();
     }
+    // Signals end with the view that creates them, so these are created outside of all views.
+    asking::questions();
     let mounts: [Mount; 15] = [
         (".top", || view! { <Header /><LayoutButton /><WholePage /> }.into_any()),
         (".cluster h2", || {
             view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
         }),
         (".ring-stage", || {
-            view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><You source=Source::Page /> }
+            view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><You source=Source::Page /><Counts source=Source::Page /> }
                 .into_any()
         }),
         (".ring-space", || {
@@ -85,7 +89,7 @@ pub(crate) fn mount() {
             view! { <LessonPanel />{question_views::slot(|views| (views.editor)())}<Gallery /><Splitters /> }.into_any()
         }),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><MessageMenu /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /><AskingHint /> }
+            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
                 .into_any()
         }),
     ];
@@ -94,6 +98,7 @@ pub(crate) fn mount() {
     messages::show_words();
     app().start_story(|sentence| translated(&sentence.claim.to_string()));
     asking::start();
+    message_clicks::start();
     keys::install();
     focus::keep_in_panels();
     canvas::follow_system_colours();

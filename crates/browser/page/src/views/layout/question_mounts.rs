@@ -8,6 +8,7 @@ use crate::control::what_if::broken_runs;
 use crate::views::asking::question_views::{self, QuestionViews};
 use crate::views::asking::questions;
 use crate::views::given_logs::{self, GivenLogsDialog};
+use crate::views::inside::{Inside, why::AnswerPanel};
 use crate::views::learn::editor::LessonEditor;
 use crate::views::rules::exhaustive::{self, HowFound};
 use crate::views::share::episode_link::{self, LinkDialog};
@@ -15,11 +16,11 @@ use crate::views::share::picture::{self, PictureDialog};
 use crate::views::what_if::WhatIfPanel;
 use crate::views::what_if::alterations::{AlterDialog, AlteredNotice};
 use crate::views::what_if::side_by_side::SideBySide;
-use crate::views::why::AnswerPanel;
 
 /// Mounts the views, and lets the other views use them.
 pub(crate) fn mount() {
-    let mounts: [Mount; 3] = [
+    let mounts: [Mount; 4] = [
+        ("#inside", || view! { <Inside /> }.into_any()),
         (".side", || view! { <AnswerPanel /> }.into_any()),
         ("#future", || view! { <WhatIfPanel /> }.into_any()),
         ("#page", || {
@@ -30,7 +31,10 @@ pub(crate) fn mount() {
     given_logs::start();
     question_views::provide(QuestionViews {
         ask_why: |question| {
-            questions().ask(question);
+            match question {
+                Some(question) => questions().ask(question),
+                None => questions().ask_about_sentence(),
+            }
             browser::focus(".answer");
         },
         open_logs: given_logs::open,

@@ -1,26 +1,26 @@
-//! In a narrow window: the selection in one line, with the actions for it. The full inspector has no room there.
+//! In a narrow window: the selection in one line, with the actions for it. Its card has no room there.
 
 use leptos::prelude::*;
 use page_protocol::Request;
 use raft_core::NodeId;
 
 use crate::control::app::{App, app};
-use crate::state::inspector::selection::{Selection, SideTab};
+use crate::state::inside::selection::{Selection, SideTab};
 use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{act, flag, item, panel_list, text};
-use crate::views::inspector;
-use crate::views::inspector::instant::{grabbed, held_operations, name_of_grabbed};
-use crate::views::ring::node_menu::{self, NodeAct};
+
+use crate::views::inside::instant::{grabbed, held_operations, name_of_grabbed};
+use crate::views::ring::node_acts::{self, NodeAct};
 use crate::views::stage::next_step::NextStep;
 
-/// The actions on a node. Its menu has further ones.
-const NODE_ACTS: [NodeAct; 3] = [node_menu::CRASH, node_menu::PAUSE, node_menu::ISOLATE];
+/// The actions on a node. Its card has further ones.
+const NODE_ACTS: [NodeAct; 3] = [node_acts::CRASH, node_acts::PAUSE, node_acts::ISOLATE];
 
 /// The whole sheet.
 #[component]
 pub(crate) fn Sheet() -> impl IntoView {
     let more = act(|| {
-        app().signals.side_tab.set(SideTab::Inspector);
+        app().signals.side_tab.set(SideTab::Inside);
         panel_tabs::show(PanelTab::Console);
     });
     let node_acts = NODE_ACTS.map(|node_act| {
@@ -40,7 +40,7 @@ pub(crate) fn Sheet() -> impl IntoView {
         <div class="chosen" hidden=flag(|app| !is_chosen(app))>
             <b>{text(|app| {
                 app.signals.panel.track();
-                name_of_grabbed(&app.panel.borrow()).unwrap_or_else(|| inspector::title(app))
+                name_of_grabbed(&app.panel.borrow()).unwrap_or_else(|| app.signals.selected.read().title(&app.shown()))
             })}</b>
             <button on:click=more>"More"</button>
             <button aria-label="Choose nothing" on:click=act(|| app().clear_selection())>"×"</button>

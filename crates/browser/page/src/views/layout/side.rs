@@ -8,10 +8,10 @@ use super::notices::Notices;
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::layout::Layout;
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::SideTab;
 use crate::views::asking;
 use crate::views::common::widgets::{self, Flag, act, flag, text};
-use crate::views::inspector::Inspector;
+
 use crate::views::queue::console::Console;
 use crate::views::rules::paper::Paper;
 use crate::views::stage::next_step::NextStep;
@@ -19,12 +19,7 @@ use crate::views::stage::next_step::NextStep;
 /// The tabs: each with its name, the id of its panel, and the selector of its button.
 const TABS: &[(SideTab, &str, &str, &str)] = &[
     (SideTab::Console, "Console", "console", "[aria-controls=console]"),
-    (
-        SideTab::Inspector,
-        "Inspector",
-        "inspector",
-        "[aria-controls=inspector]",
-    ),
+    (SideTab::Inside, "Inside", "inside", "[aria-controls=inside]"),
     (SideTab::Paper, "Paper", "paper", "[aria-controls=paper]"),
     (SideTab::WhatIf, "What if…", "future", "[aria-controls=future]"),
 ];
@@ -43,10 +38,13 @@ pub(crate) fn Side() -> impl IntoView {
     let chosen = app().signals.side_tab;
     let layout = app().signals.layout;
     let shown = move || match layout.get() {
-        Layout::Simple if chosen.get() != SideTab::WhatIf => SideTab::Console,
+        Layout::Simple if chosen.get() == SideTab::Paper => SideTab::Console,
         _ => chosen.get(),
     };
-    let is_hidden = move |tab: SideTab| -> Flag { flag(move |_| shown() != tab) };
+    let is_hidden = move |tab: SideTab| -> Flag {
+        // The simple layout keeps the queue above a card.
+        flag(move |_| shown() != tab && (tab, layout.get()) != (SideTab::Console, Layout::Simple))
+    };
     let tabs = TABS.iter().enumerate().map(|(position, (tab, name, panel, _))| {
         let is_chosen = move || chosen.get() == *tab;
         let key = widgets::on(move |event: KeyboardEvent| {
@@ -77,11 +75,9 @@ pub(crate) fn Side() -> impl IntoView {
         </div>
         <div class="notices" role="alert"><Notices /></div>
         <Offers />
-        <div class="side-step" hidden=flag(move |_| ![SideTab::Console, SideTab::Inspector].contains(&chosen.get()))><NextStep is_on_stage=false /></div>
+        <div class="side-step" hidden=flag(move |_| ![SideTab::Console, SideTab::Inside].contains(&chosen.get()))><NextStep is_on_stage=false /></div>
         <section id="console" class="commands" role="tabpanel" aria-label="Console" hidden=is_hidden(SideTab::Console)><Console /></section>
-        <section id="inspector" class="inspector" role="tabpanel" aria-label="Inspector" tabindex="0" hidden=is_hidden(SideTab::Inspector)>
-            <Inspector />
-        </section>
+        <section id="inside" class="inside" role="tabpanel" aria-label="Inside" tabindex="-1" hidden=is_hidden(SideTab::Inside)></section>
         <section id="paper" class="paper" role="tabpanel" aria-label="Paper" hidden=is_hidden(SideTab::Paper)><Paper /></section>
         <section id="future" class="future" tabindex="-1" role="tabpanel" aria-label="What if…" hidden=is_hidden(SideTab::WhatIf)></section>
     }

@@ -1,4 +1,4 @@
-//! The panel of the open lesson. In the workbench, it stands above the console and the inspector. In the simple layout, it
+//! The panel of the open lesson. In the workbench, it stands above the console and the card. In the simple layout, it
 //! takes the place of the list of sentences.
 
 mod double_click;

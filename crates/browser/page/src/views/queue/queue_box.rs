@@ -82,6 +82,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             all.map(|queue| choice(queue.qid)).collect()
         })
     }));
+    let is_gone = |screen: &Screen| queue_items::are_only_on_disks(screen.cluster);
     let choose = widgets::on(|event: web_sys::Event| {
         if let Ok(qid) = event_target_value(&event).parse() {
             app().choose_queue(QueueName::Id(QueueId(qid)));
@@ -91,7 +92,8 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
         <div class="queue-box">
             <h3 hidden=source.flag(has_several)>{title}</h3>
             <select aria-label="The queue" hidden=source.flag(move |screen| !has_several(screen)) on:change=choose>{choices}</select>
-            <div class="queue-items">{items}</div>
+            <div class="queue-items" hidden=source.flag(is_gone)>{items}</div>
+            <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has it in memory. The logs will rebuild it."</p>
         </div>
     }
 }

@@ -14,20 +14,24 @@ pub(crate) struct Room {
 impl Room {
     /// Measures the visible elements of the ring for this selector.
     pub(crate) fn around(ring: &web_sys::Element, selector: &str) -> Room {
-        let mut taken = Vec::new();
+        let mut room = Room::default();
+        room.avoid(ring, ring, selector);
+        room
+    }
 
+    /// Also keeps clear of these elements of a `parent` around the ring.
+    pub(crate) fn avoid(&mut self, ring: &web_sys::Element, parent: &web_sys::Element, selector: &str) {
         let stage = ring.get_bounding_client_rect();
-        for element in browser::find_all(ring, selector) {
+        for element in browser::find_all(parent, selector) {
             let it = element.get_bounding_client_rect();
             let half = (it.width() / 2.0, it.height() / 2.0);
             if half.0 > 0.0 {
-                taken.push((
+                self.taken.push((
                     (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1),
                     half,
                 ));
             }
         }
-        Room { taken }
     }
 
     /// Takes the free and allowed place for a box of this half size that is nearest to `wanted`, and returns its centre.

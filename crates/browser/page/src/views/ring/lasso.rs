@@ -92,13 +92,11 @@ fn listen(space: &HtmlElement, stage: &HtmlElement, name: &str, then: PointerHan
 fn start_line(stage: &HtmlElement, event: &PointerEvent) {
     HAS_DRAWN.set(false);
     let is_first = event.is_primary() && event.button() == 0;
-    STROKE.set(
-        (is_first && !ring::is_within(event, "[role=menu], .you")).then(|| Stroke {
-            pointer: event.pointer_id(),
-            line: vec![point_of(stage, event)],
-            is_lasso: false,
-        }),
-    );
+    STROKE.set((is_first && !ring::is_within(event, ".you")).then(|| Stroke {
+        pointer: event.pointer_id(),
+        line: vec![point_of(stage, event)],
+        is_lasso: false,
+    }));
 }
 
 /// Adds a corner to the line. Returns all corners in the form of SVG, if there is a new one.

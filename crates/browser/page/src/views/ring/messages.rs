@@ -1,6 +1,6 @@
 //! Draws the messages on the ring: as dots in the workbench, and with a word in the simple layout.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::f64::consts::TAU;
 
 use js_sys::Math;
@@ -34,6 +34,8 @@ const TRAIL: f64 = 0.45;
 
 thread_local! {
     static PAINT_WORDS: Cell<Option<PaintWords>> = const { Cell::new(None) };
+    /// The pills that were drawn last, each with its centre and half size. A pill can stand aside from the place of its message.
+    static PILLS: RefCell<Vec<(Flight, Point, Point)>> = const { RefCell::new(Vec::new()) };
 }
 
 type PaintWords = fn(&Sheet, &Picture, &[&Flight], Option<(&Flight, &str)>);
@@ -99,6 +101,12 @@ impl Ways {
 /// Returns the message nearest to a place, if one that will arrive is within `reach`. All are parts of the stage's
 /// width.
 pub(crate) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
+    let is_hit = |(_, centre, half): &&(Flight, Point, Point)| {
+        (x - centre.0).abs() <= half.0 && (y - centre.1).abs() <= half.1.max(reach)
+    };
+    if let Some(flight) = PILLS.with_borrow(|pills| Some(pills.iter().find(is_hit)?.0)) {
+        return Some(flight);
+    }
     let app = app();
     let cluster = app.shown();
     let (now, ways) = (DRAWN.get(), Ways::new(app.is_simple(), &cluster));
@@ -151,6 +159,7 @@ pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, pictu
         ways: Ways::new(is_simple, cluster),
         now,
     };
+    PILLS.take();
     let mut flying: Vec<&Flight> = flying.collect();
     if !is_simple {
         sheet.dots_with_labels(flying.drain(..));
@@ -196,19 +205,27 @@ fn paint_words(sheet: &Sheet, picture: &Picture, flying: &[&Flight], lit: Option
     }
     // On a slow network, many equal messages fly at once. The first of each sender speaks for the others.
     let is_crowded = worded.len() > LABELS_MAX;
-    let mut pills: Vec<(&Flight, String)> = Vec::new();
+    let mut pills: Vec<(&Flight, String, usize)> = Vec::new();
     for (flight, word) in worded {
-        if is_crowded
+        // Several on one link become one pill with a count. A held message keeps its own.
+        let shares_link = |first: &Flight| {
+            (first.id.from, first.to) == (flight.id.from, flight.to) && !first.is_held() && !flight.is_held()
+        };
+        if let Some((.., more)) = pills.iter_mut().find(|(first, ..)| shares_link(first)) {
+            *more += 1;
+            sheet.dot(flight, 0.8);
+        } else if is_crowded
             && pills
                 .iter()
-                .any(|(first, said)| first.id.from == flight.id.from && *said == word)
+                .any(|(first, said, _)| first.id.from == flight.id.from && *said == word)
         {
             sheet.dot(flight, 0.8);
         } else {
-            pills.push((flight, word));
+            pills.push((flight, word, 0));
         }
     }
-    sheet.pills(&pills);
+    let with_count = |(flight, word, more)| (flight, if more > 0 { format!("{word} (+{more})") } else { word });
+    sheet.pills(&pills.into_iter().map(with_count).collect::<Vec<_>>());
 }
 
 impl Sheet<'_> {
@@ -305,7 +322,10 @@ impl Sheet<'_> {
         else {
             return;
         };
-        let mut room = Room::around(&ring, ".node, .node-term, .node-caption, .side-size, .you, .you-says");
+        let mut room = Room::around(
+            &ring,
+            ".node, .node-term, .node-caption, .side-size, .you, .you-says, .tickets, .count[data-placed]",
+        );
         for (flight, word) in worded {
             let half = context.measure_text(word).map_or(0.0, |text| text.width()) / 2.0 + size * 0.7;
             let (x, y) = self.at(flight, self.ways.progress(flight, self.now).0);
@@ -319,6 +339,8 @@ impl Sheet<'_> {
         }
         context.set_text_align("center");
         for (flight, word, (x, y), half) in pills {
+            let parts = |x: f64, y: f64| (x / self.width, y / self.width);
+            PILLS.with_borrow_mut(|pills| pills.push((*flight, parts(x, y), parts(half, radius))));
             self.take_pen(flight);
             let straight = (half - radius).max(0.0);
             context.begin_path();

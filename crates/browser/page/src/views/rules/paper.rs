@@ -7,7 +7,7 @@ use web_sys::{KeyboardEvent, MouseEvent};
 use super::paper_code::code_of;
 use crate::control::app::{App, app};
 use crate::control::browser::{self, site_files};
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::SideTab;
 use crate::state::panel::Panel;
 use crate::state::rules::paper::{self, Group, Line};
 use crate::views::common::widgets::{act, flag, on, panel_flag, panel_text, text};

@@ -10,31 +10,44 @@ use crate::views::common::widgets::{act, flag, text};
 
 const DIALOG: &str = "code-dialog";
 
+/// The file with the functions, or why it is missing. It is `None` until the server has answered.
+type File = ArcRwSignal<Option<Result<String, &'static str>>>;
+
+thread_local! {
+    static FILE: File = File::default();
+}
+
+/// Returns the file with the functions, and fetches it unless it has arrived.
+pub(crate) fn excerpts() -> File {
+    let file = FILE.with(File::clone);
+    if !matches!(*file.read_untracked(), Some(Ok(_))) {
+        browser::spawn(async {
+            let text = site_files::text("paper-code.txt")
+                .await
+                .ok_or("The code did not arrive. Check the connection and try again.");
+            FILE.with(|file| file.set(Some(text)));
+        });
+    }
+    file
+}
+
 /// The button with the function's name, and its dialog. The functions are fetched when a person first chooses a line.
 pub(crate) fn code_of(chosen: RwSignal<Option<Line>>) -> impl IntoView {
-    let excerpts = RwSignal::new(None::<String>);
-    let has_failed = RwSignal::new(false);
-    Effect::new(move || {
-        if chosen.with(Option::is_some) && excerpts.with_untracked(Option::is_none) {
-            browser::spawn(async move {
-                let file = site_files::text("paper-code.txt").await;
-                has_failed.set(file.is_none());
-                excerpts.set(file);
-            });
-        }
-    });
+    Effect::new(move || drop(chosen.with(Option::is_some).then(excerpts)));
     let functions = Memo::new(move |_| {
-        let found = excerpts.with(|file| Some(Excerpt::find_all(file.as_ref()?, &chosen.get()?.name)));
+        let found = FILE.with(|file| {
+            Some(Excerpt::find_all(
+                file.read().as_ref()?.as_ref().ok()?,
+                &chosen.get()?.name,
+            ))
+        });
         found.unwrap_or_default()
     });
     let first_name = move || functions.with(|all| all.first().map(|it| it.function.clone()).unwrap_or_default());
-    let label = text(move |_| {
-        let label = if has_failed.get() {
-            "The code did not arrive. Choose the line again."
-        } else {
-            "Show the code"
-        };
-        label.to_owned()
+    let label = text(|_| {
+        FILE.with(|file| file.read().as_ref()?.as_ref().err().copied())
+            .unwrap_or("Show the code")
+            .to_owned()
     });
     let show = act(|| {
         dialog::open(DIALOG);
@@ -55,7 +68,8 @@ pub(crate) fn code_of(chosen: RwSignal<Option<Line>>) -> impl IntoView {
     }
 }
 
-fn function(Excerpt { file, lines, .. }: Excerpt) -> impl IntoView {
+/// Returns a whole function with its marked lines.
+pub(crate) fn function(Excerpt { file, lines, .. }: Excerpt) -> impl IntoView {
     view! { <p class="file">{file}</p><pre>{lines.into_iter().map(code_line).collect_view()}</pre> }
 }
 

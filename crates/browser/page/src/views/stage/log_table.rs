@@ -1,5 +1,7 @@
 //! The table of the logs: a row for each node, with its copy of the queue at the end.
 
+use std::ops::RangeInclusive;
+
 use leptos::html::{Div, Span};
 use leptos::prelude::*;
 use page_protocol::Area;
@@ -9,11 +11,12 @@ use wasm_bindgen::JsCast;
 
 use crate::views::common::screen::{Screen, Source};
 
+use crate::state::inside::selection::Selection;
 use crate::state::stage::log_table::{self, Cell, Content, Detail, log_table};
 use crate::state::why;
 use crate::views::asking;
 use crate::views::common::canvas;
-use crate::views::common::widgets::{Item, Text, flag, item, list, text};
+use crate::views::common::widgets::{self, Flag, Item, Text, flag, item, list, text};
 use crate::views::queue::queue_box::item_views;
 use crate::views::ring::geometry::DRAWN_MAX;
 
@@ -33,8 +36,8 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
     let is_shown = |screen: &Screen| screen.is_simple() && screen.cluster.nodes().count() <= DRAWN_MAX;
     let detail = Memo::new(
         move |_| match source.peek(|screen| screen.lesson(|view| view.lights.area)) {
-            // An answer names entries by their indexes.
-            None if source.is_page() && asking::questions().is_open.get() => Detail::Indexes,
+            // A card names entries by their indexes.
+            None if source.is_page() && asking::is_card_open() => Detail::Indexes,
             None => Detail::Plain,
             Some(Some(Area::Terms)) => Detail::Terms,
             Some(_) => Detail::Indexes,
@@ -169,7 +172,8 @@ fn row(source: Source, table: Table, id: NodeId) -> impl IntoView {
     });
     let question: Text = Box::new(move || source.read(|screen| newest_item(screen, id)));
     view! {
-        <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()>
+        <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()
+            on:click=widgets::on(move |event| if source.is_page() { open_card(id, &event) })>
             <b aria-hidden="true">{id.0.to_string()}</b>
             <span class="entries" role="img" aria-label=source.text(move |screen| describe_log(screen, id))>{follow(entries)}</span>
             <span class="own-queue" data-why=question>{follow(own_items)}</span>
@@ -178,21 +182,42 @@ fn row(source: Source, table: Table, id: NodeId) -> impl IntoView {
 }
 
 fn entries(screen: &Screen, node: &Node, row: &log_table::Row) -> Vec<Item> {
-    let lit = screen.lesson(|view| view.lights.entry).flatten();
-    let lit = lit.and_then(|(id, index)| Some((index, Some(screen.cluster.node(id)?.entry(index)?.term))));
-    let (count, question) = (row.folded, why::of_entry(node, LogIndex(row.folded)));
-    let fold = (count > 0).then(|| {
-        item(format!("+{count}"), move || {
-            view! { <i class="earlier" title="Earlier entries" data-why=question>{format!("+{count}")}</i> }
-        })
-    });
-    fold.into_iter()
-        .chain(
-            row.cells
-                .iter()
-                .map(|it| cell(node, it, lit == Some((it.index, it.term)))),
-        )
-        .collect()
+    let of_lesson = screen.lesson(|view| view.lights.entry).flatten();
+    let of_lesson = of_lesson.and_then(|(id, index)| Some((index, Some(screen.cluster.node(id)?.entry(index)?.term))));
+    let (id, (base, taken)) = (node.id, row.snapshot.unwrap_or_default());
+    let snapshot = row.snapshot.map(|(_, width)| item(format!("snapshot {base} {width}"), move || {
+let word = if width >= log_table::SNAPSHOT_WORD_WIDTH { "snapshot" } else { "▣" };
+view! { <i class="snapshot" title=format!("A snapshot replaces entries 1 to {base}") data-index=base.to_string() data-meant=is_meant(id, 1..=base.0) style:--w=width.to_string()>{word}</i> }
+}));
+    let (last, count) = (row.folded, row.folded.saturating_sub(base.0));
+    let fold = (count > 0).then(|| item(format!("+{count} {last} {taken}"), move || {
+view! { <i class="earlier" title="Earlier entries" data-index=last.to_string() data-meant=is_meant(id, base.0 + 1..=last) style:--taken=taken.to_string()>{format!("+{count}")}</i> }
+}));
+    let cells = row
+        .cells
+        .iter()
+        .filter(|it| it.index > base)
+        .map(|it| cell(node, it, of_lesson == Some((it.index, it.term))));
+    snapshot.into_iter().chain(fold).chain(cells).collect()
+}
+
+/// Returns whether the open card points at one of these entries of a node.
+fn is_meant(id: NodeId, indexes: RangeInclusive<u64>) -> Flag {
+    Box::new(move || {
+        asking::questions()
+            .meant
+            .read()
+            .iter()
+            .any(|(node, index)| *node == id && indexes.contains(&index.0))
+    })
+}
+
+/// Opens the card of the entry that was clicked, or else that of its node.
+fn open_card(id: NodeId, event: &web_sys::MouseEvent) {
+    let index = event_target::<web_sys::Element>(event)
+        .get_attribute("data-index")
+        .and_then(|index| index.parse().ok());
+    asking::open_card(index.map_or(Selection::Node(id), |index| Selection::Entry(id, LogIndex(index))));
 }
 
 /// Returns the items of a node's queue. A crashed node has none, because queues are only in its memory.
@@ -241,7 +266,8 @@ fn cell(node: &Node, cell: &Cell, is_lit: bool) -> Item {
         .term
         .map_or_else(|| "var(--faint)".to_owned(), canvas::term_variable);
     let (question, sign, width) = (why::of_entry(node, cell.index), sign.to_owned(), cell.width);
+    let (id, index) = (node.id, cell.index.0);
     item(format!("{} {class} {sign} {colour} {width}", cell.index), move || {
-        view! { <i class=class title=title data-why=question style:--c=colour style:--w=width.to_string()>{sign}</i> }
+        view! { <i class=class title=title data-why=question data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
     })
 }

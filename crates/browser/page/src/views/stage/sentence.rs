@@ -99,7 +99,7 @@ fn said(app: &App) -> Said {
             text: sentence.claim.to_string(),
             lit: app.lit_node(),
             place: Some(place),
-            question: why::of_sentence(sentence).or(Some(why::NO_CAUSE.to_owned())),
+            question: why::of_sentence(sentence),
         },
         None => plain(
             story

@@ -4,15 +4,18 @@ use std::cell::Cell;
 
 use leptos::html::Div;
 use leptos::prelude::*;
+use story::flights::Flight;
 use story::{Episode, Place, Sentence};
 
 use super::last_visit::LastVisit;
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::state::inside::sentence_message::message_of;
 use crate::state::stage::player::Command;
 use crate::state::why;
+use crate::views::asking;
 use crate::views::common::canvas;
-use crate::views::common::widgets::{Item, act, flag, item, list, text};
+use crate::views::common::widgets::{Item, act, current, flag, item, list, text};
 
 /// The number of episodes of the live run that a person can scroll back to.
 const EPISODES_SHOWN: usize = 20;
@@ -105,7 +108,8 @@ fn episode(episode: &Episode) -> Item {
 
 fn sentence(place: Place, told: &Sentence) -> Item {
     let (at, words) = (told.at, told.claim.to_string());
-    let question = why::of_sentence(told).unwrap_or(why::NO_CAUSE.to_owned());
+    let question = why::of_sentence(told);
+    let told = told.clone();
     item(format!("{} {} {words}", place.told, at.0), move || {
         let class = text(move |app| {
             match app.shown_place() {
@@ -115,6 +119,16 @@ fn sentence(place: Place, told: &Sentence) -> Item {
             }
             .to_owned()
         });
+        // The message can leave after the sentence is told.
+        let message = Memo::new_with_compare(
+            move |known: Option<&Option<Flight>>| {
+                known.copied().flatten().or_else(|| {
+                    app().signals.story.track();
+                    message_of(&told, &app().shown_lanes())
+                })
+            },
+            |before, now| before.map(Option::is_some) != now.map(Option::is_some),
+        );
         // In the present, a sentence appears when the one before it has been read.
         let is_unread = flag(move |app| !app.is_looking_back() && app.shown_place().is_some_and(|shown| shown < place));
         view! {
@@ -123,6 +137,7 @@ fn sentence(place: Place, told: &Sentence) -> Item {
                     tabindex=text(move |app| if is_current(app, place.episode) { "0" } else { "-1" }.to_owned())>
                     <span>{words}</span>
                 </button>
+                {move || current(message).map(asking::message_button)}
             </li>
         }
     })

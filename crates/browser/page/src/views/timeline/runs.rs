@@ -10,7 +10,7 @@ use web_sys::ResizeObserver;
 
 use crate::control::app::{App, app};
 use crate::control::browser;
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::SideTab;
 use crate::state::panel::{self, Panel};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{
@@ -134,7 +134,7 @@ fn Branch() -> impl IntoView {
             (parent(&panel), is_compared(&panel))
         };
         if !is_compared {
-            app.signals.side_tab.set(SideTab::Inspector);
+            app.signals.side_tab.set(SideTab::Inside);
         }
         app.request(Request::Compare(parent.filter(|_| !is_compared)));
     });

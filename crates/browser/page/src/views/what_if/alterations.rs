@@ -19,7 +19,7 @@ const DIALOG: &str = "alter-dialog";
 
 #[derive(Clone, Copy, Default)]
 struct Opening {
-    /// The node in whose menu the dialog was opened, while it is open.
+    /// The node for which the dialog was opened, while it is open.
     node: RwSignal<Option<NodeId>>,
     /// Whether the page returns to the present when the dialog closes.
     returns: RwSignal<bool>,

@@ -7,7 +7,7 @@ use web_sys::Event;
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::what_if::decision::Decisions;
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::SideTab;
 use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{self, Flag, Text, act, clock, item, list};
 

@@ -15,7 +15,7 @@ use crate::control::browser::{self, site_files};
 use crate::control::language::translated;
 use crate::control::layout::Layout;
 use crate::control::what_if::episodes::ask;
-use crate::state::inspector::selection::SideTab;
+use crate::state::inside::selection::SideTab;
 use crate::state::rules;
 use crate::state::stage::player::{Command, Comparison};
 use crate::views::asking::what_if_button;

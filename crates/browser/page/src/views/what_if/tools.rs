@@ -9,7 +9,7 @@ use super::decision::WhenDecided;
 use super::future::AskTheFuture;
 use crate::control::app::app;
 use crate::control::layout::Layout;
-use crate::state::inspector::selection::Selection;
+use crate::state::inside::selection::Selection;
 use crate::state::panel::Panel;
 use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{self, Flag, act, panel_flag, panel_text};

@@ -5,7 +5,7 @@ mod nodes;
 use std::cell::OnceCell;
 
 use node::protocol::{MessageSummary, Status};
-use page::state::inspector::election::{self, VoteClaim};
+use page::state::inside::election::{self, VoteClaim};
 use page::state::logs::commit::{CommitClaim, Copy, why};
 use page::state::logs::entry::{self, EntryClaim};
 use page::state::queue::no_queues::{NoQueues, no_queues};

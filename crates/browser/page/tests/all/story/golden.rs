@@ -254,7 +254,10 @@ fn the_sentences_about_a_majority_fit_each_size_of_the_cluster() {
         let script = format!("cluster nodes={nodes}\n---\n\naccept\n---\n\naccept\n---\n");
         let story = goldenscript::generate(&mut Script::default(), &script).unwrap();
         let majority = format!("{} of {nodes}", nodes / 2 + 1);
-        assert!(story.contains(&format!("A majority, {majority}, has it.")), "{story}");
+        assert!(
+            story.contains(&format!("A majority, {majority}, has confirmed it.")),
+            "{story}"
+        );
         let has_successor = story.contains(&format!("gets {majority} votes and becomes leader"));
         assert_eq!(has_successor, nodes > 2, "{story}");
     }

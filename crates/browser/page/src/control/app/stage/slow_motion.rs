@@ -77,6 +77,12 @@ impl App {
         Player::of(self).follow_tempo();
     }
 
+    /// Returns the shown sentence.
+    pub(crate) fn shown_sentence(&self) -> Option<Sentence> {
+        let place = self.shown_place().filter(|_| self.shows_story())?;
+        self.shown_story().sentence(place).cloned()
+    }
+
     /// Returns the node that the shown sentence is about.
     pub(crate) fn lit_node(&self) -> Option<NodeId> {
         if !self.shows_story() || !(self.has_person_acted() || self.shows_past()) {
@@ -234,7 +240,7 @@ impl Surroundings for App {
     }
 
     fn is_covered(&self) -> bool {
-        learning().shows_gallery.get_untracked() || browser::find("#settings-dialog[open], [data-asks]").is_some()
+        learning().shows_gallery.get_untracked() || browser::find("#settings-dialog[open]").is_some()
     }
 
     fn is_hidden(&self) -> bool {

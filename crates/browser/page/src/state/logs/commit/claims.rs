@@ -1,4 +1,4 @@
-//! The sentences of the box below the logs: as data that tests compare with the simulator, and in words.
+//! The sentences about the commit of an entry: as data that tests compare with the simulator, and in words.
 
 use std::fmt::{self, Display, Formatter};
 

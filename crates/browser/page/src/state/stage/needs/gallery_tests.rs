@@ -42,19 +42,17 @@ fn no_step_names_a_control_or_mark_that_the_stage_lacks() {
     let languages = [
         (
             "en",
-            ["console", "panel", "diamond", "row of terms", "▶"],
-            ["inspector", "“inspect”"],
+            ["console", "panel", "diamond", "row of terms", "▶", "inspector"],
             "start load",
         ),
         (
             "de",
-            ["konsole", "panel", "raute", "zeile der terms", "▶"],
-            ["inspektor", "„untersuchen“"],
+            ["konsole", "panel", "raute", "zeile der terms", "▶", "inspektor"],
             "last starten",
         ),
     ];
     let mut missing = Vec::new();
-    for (language, of_workbench, [inspector, opens_inspector], load) in languages {
+    for (language, of_workbench, load) in languages {
         for (name, lesson) in cards(language) {
             let played = lessons::play(&lesson, &mut Simulation::new(&lesson.setup)).unwrap();
             let texts = step_texts(language, &name);
@@ -65,7 +63,6 @@ fn no_step_names_a_control_or_mark_that_the_stage_lacks() {
                     ..LessonView::default()
                 };
                 let mut lacking = of_workbench.to_vec();
-                lacking.extend((!text.contains(opens_inspector)).then_some(inspector));
                 lacking.extend((!parts(&view).contains(&"load")).then_some(load));
                 lacking.retain(|word| text.contains(word));
                 missing.extend(lacking.iter().map(|word| format!("{language}/{name}: {word}")));

@@ -32,7 +32,7 @@ impl<S: Surroundings> Player<'_, S> {
     }
 
     /// Returns the instant of the chosen sentence of the shown run. The recorder may not have shown it yet.
-    pub(super) fn chosen_at(self) -> Option<Instant> {
+    pub fn chosen_at(self) -> Option<Instant> {
         let chosen = self.chosen()?;
         (chosen.run == self.page.shown_run()).then_some(chosen.at)
     }

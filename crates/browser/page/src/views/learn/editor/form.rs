@@ -7,7 +7,7 @@ use web_sys::Event;
 
 use crate::control::app::app;
 use crate::control::learn::teaching::editor;
-use crate::state::inspector::selection::Selection;
+use crate::state::inside::selection::Selection;
 use crate::state::learn::step_form::StepForm;
 use crate::views::common::widgets::{self, Flag, Text, act, clock, flag, item, list, pressed};
 

@@ -17,8 +17,7 @@ pub(super) fn HallButton() -> impl IntoView {
     browser::on_before(&browser::document(), "keydown", move |event: KeyboardEvent| {
         let applies = is_large.get_untracked() || is_within(&event, ".lesson");
         let is_modified = event.alt_key() || event.ctrl_key() || event.meta_key() || event.shift_key();
-        let is_taken =
-            dialog::is_open() || is_within(&event, "input, textarea, select, [role=menu], [role=tab], .gallery");
+        let is_taken = dialog::is_open() || is_within(&event, "input, textarea, select, .inside, [role=tab], .gallery");
         if !applies || is_modified || is_taken || event.repeat() || learning().lesson.read_untracked().is_none() {
             return;
         }

@@ -7,7 +7,7 @@ use web_sys::FocusOptions;
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::learn::learning::learning;
-use crate::state::inspector::selection::{Selection, SideTab};
+use crate::state::inside::selection::{Selection, SideTab};
 use crate::views::common::log_terms;
 use crate::views::common::panel_tabs::{self, PanelTab};
 
@@ -41,7 +41,8 @@ fn lead_to(before: Option<&LessonView>, view: &LessonView) {
             Some(area) => selector_and_tab(area).1,
             None => PanelTab::Cluster,
         });
-        if view.task.is_some() {
+        // A card would cover the new text.
+        if view.task.is_some() || app().is_simple() {
             app().signals.side_tab.set(SideTab::Console);
         }
     }

@@ -9,7 +9,7 @@ use crate::views::common::screen::{OnFrame, Slide, Source};
 use crate::views::queue::queue_box::QueueBox;
 use crate::views::ring::picture::Picture;
 use crate::views::ring::{painter, ring_buttons};
-use crate::views::stage::{Headline, LogTable, Walls, You};
+use crate::views::stage::{Counts, Headline, LogTable, Walls, You};
 
 /// Returns the stage. `motion` says how far the messages have moved to their places, from 0 to 1.
 pub(super) fn stage(slide: RwSignal<Slide>, on_frame: OnFrame, motion: impl Fn() -> f64 + 'static) -> AnyView {
@@ -25,7 +25,7 @@ pub(super) fn stage(slide: RwSignal<Slide>, on_frame: OnFrame, motion: impl Fn()
             <div class="pair-state"><Headline source /><QueueBox source /></div>
             <div class="pair-ring" inert><div class="ring-space"><div class="ring-stage">
                 <canvas node_ref=canvas aria-hidden="true"></canvas>
-                <Walls source />{move || ring_buttons(source, count.get())}<You source />
+                <Walls source />{move || ring_buttons(source, count.get())}<You source /><Counts source />
             </div></div></div>
             <LogTable source />
         </div>

@@ -2,8 +2,11 @@
 
 use node::protocol::AdminRequest;
 use page::state::ring::captions::{CaptionClaim, caption_claim};
+use page::state::ring::count::{Counted, count};
 use raft_core::{NodeId, Role, Standing};
+use story::cluster::Node;
 use story::members::{ChangeClaim, change_claim};
+use story::quorum::Tally;
 
 use super::{Oracle, is_count, knows_of, voter_sets};
 
@@ -13,6 +16,7 @@ impl Oracle<'_> {
         // The live nodes of this test do not report their timers.
         let timers_at = self.cluster.moment.as_ref().map(|moment| moment.at);
         for node in self.cluster.nodes() {
+            self.count(node);
             let Some(claim) = caption_claim(self.cluster, node, timers_at) else {
                 continue;
             };
@@ -30,11 +34,7 @@ impl Oracle<'_> {
                 (CaptionClaim::Listens, Some(status)) => {
                     status.is_rejoining || !voter_sets(configuration).concat().contains(&id)
                 }
-                (CaptionClaim::Candidate(tally), Some(status)) => {
-                    let counts =
-                        |voters: &Vec<NodeId>| is_count(ledger, tally, voters, |id| status.votes.contains(&id));
-                    status.role == Role::Candidate && voter_sets(&status.configuration).iter().any(counts)
-                }
+                (CaptionClaim::Candidate, Some(status)) => status.role == Role::Candidate,
                 (CaptionClaim::CutOff, _) => {
                     let is_cut = |from, to| ledger.running(from).is_none_or(|state| state.cut.contains(&to));
                     (ledger.ids.iter()).all(|peer| *peer == id || is_cut(id, *peer) && is_cut(*peer, id))
@@ -46,6 +46,48 @@ impl Oracle<'_> {
             };
             self.findings.judge(&claim, &Words(claim), is_true);
         }
+    }
+
+    /// A node has a count exactly while it waits for a majority, and its slots have the voters that the true node has counted.
+    fn count(&mut self, node: &Node) {
+        let (ledger, drawn) = (self.ledger, count(self.cluster, node, None, None));
+        let is_true = match (&drawn, ledger.running(node.id).map(|state| &state.status)) {
+            (drawn, None) => drawn.is_none(),
+            (None, Some(status)) => {
+                status.role == Role::Follower
+                    || (status.role == Role::Leader && status.commit_index == status.last_index)
+            }
+            (Some(drawn), Some(status)) => {
+                let has = |id: NodeId| match drawn.what {
+                    Counted::Confirmations(index) if id == node.id => {
+                        index <= status.durable_index || !self.cluster.rules.wait_for_fsync
+                    }
+                    Counted::Confirmations(index) => {
+                        status.progress.iter().any(|it| it.id == id && it.match_index >= index)
+                    }
+                    _ => status.votes.contains(&id),
+                };
+                let fits_role = match drawn.what {
+                    Counted::PreVotes => status.role == Role::PreCandidate,
+                    Counted::Votes => status.role == Role::Candidate,
+                    Counted::Confirmations(index) => status.role == Role::Leader && index > status.commit_index,
+                };
+                let sets = voter_sets(&status.configuration);
+                fits_role
+                    && !drawn.is_decided
+                    && sets.len() == drawn.rows.len()
+                    && drawn.rows.iter().zip(&sets).all(|(row, voters)| {
+                        let tally = Tally {
+                            count: row.filled.len(),
+                            needed: row.needed,
+                            all: row.all,
+                        };
+                        is_count(ledger, tally, voters, has) && row.filled.iter().all(|id| has(*id))
+                    })
+            }
+        };
+        self.findings
+            .require(is_true, "count", &|| format!("Count of {}: {drawn:?}", node.id));
     }
 
     pub(super) fn change(&mut self) {

@@ -1,4 +1,4 @@
-//! The actions on a node, and its menu.
+//! The actions on a node.
 
 use leptos::prelude::*;
 use node::protocol::AdminRequest;
@@ -9,11 +9,7 @@ use trace::UserAction;
 
 use super::members;
 use crate::control::app::{App, app};
-use crate::control::layout::Layout;
 use crate::control::learn::learning::learning;
-use crate::state::inspector::selection::Selection;
-use crate::views::common::menu;
-use crate::views::common::widgets::{self, act, flag, text};
 use crate::views::rules;
 use crate::views::settings::delete_dialogs;
 
@@ -61,15 +57,6 @@ pub(crate) const ISOLATE: NodeAct = NodeAct {
     does: |id| app().toggle_isolated(id),
     is_possible: |_, _| true,
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Links),
-};
-const INSPECT: NodeAct = NodeAct {
-    label: |_, _| "Inspect",
-    does: |id| {
-        app().set_layout(Layout::Workbench);
-        app().select(Selection::Node(id));
-    },
-    is_possible: |_, _| true,
-    is_allowed: |_, _| true,
 };
 const MAKE_LEADER: NodeAct = NodeAct {
     label: |_, _| "Make leader",
@@ -163,11 +150,18 @@ const RULES: NodeAct = NodeAct {
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Extensions),
 };
 
-/// The items of the menu, in groups: faults, members, and the rest.
-const GROUPS: &[&[NodeAct]] = &[
-    &[CRASH, PAUSE, ISOLATE, MAKE_DEAF, FIRE_TIMER, WIPE],
-    &[ADD_NODE, REMOVE, MAKE_LEADER, MAKE_LEARNER],
-    &[RULES, INSPECT, DOWNLOAD_STATE, DOWNLOAD_ACTIVITY],
+/// The actions that the card of a node always shows, and those that it unfolds.
+pub(crate) const COMMON: &[NodeAct] = &[CRASH, PAUSE, ISOLATE, FIRE_TIMER];
+pub(crate) const FURTHER: &[NodeAct] = &[
+    MAKE_DEAF,
+    WIPE,
+    ADD_NODE,
+    REMOVE,
+    MAKE_LEADER,
+    MAKE_LEARNER,
+    RULES,
+    DOWNLOAD_STATE,
+    DOWNLOAD_ACTIVITY,
 ];
 
 impl NodeAct {
@@ -190,27 +184,6 @@ pub(crate) fn press(id: NodeId) {
         members::change(id, Standing::Voter);
     } else {
         app().toggle(id);
-    }
-}
-
-/// The menu of a node, closed.
-#[component]
-pub(crate) fn NodeMenu(id: NodeId, menu_id: String) -> impl IntoView {
-    let button = move |(position, node_act): (usize, &'static NodeAct)| {
-        let NodeAct { label, does, .. } = *node_act;
-        view! {
-            <button role="menuitem" class=(position == 0).then_some("first") disabled=flag(move |app| !node_act.can_be_done(app, id))
-                on:click=act(move || { menu::hide_popover(&format!("menu-{}", id.0)); does(id); })>
-                {text(move |app| label(app, id).to_owned())}
-            </button>
-        }
-    };
-    let acts = GROUPS.iter().flat_map(|group| group.iter().enumerate());
-    view! {
-        <div id=menu_id popover="auto" role="menu" class="menu" aria-label=format!("Menu of {id}")
-            on:toggle=widgets::on(|event| menu::focus_menu(&event)) on:keydown=widgets::on(|event| menu::move_in_menu(&event))>
-            {acts.map(button).collect_view()}
-        </div>
     }
 }
 

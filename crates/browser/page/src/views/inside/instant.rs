@@ -1,4 +1,4 @@
-//! The lower part of the inspector: the shown instant, with changes, messages in flight, notes, and the comparison with
+//! The lower part of a card in the workbench: the shown instant, with changes, messages in flight, notes, and the comparison with
 //! another run.
 
 use leptos::html::Input;
@@ -6,9 +6,12 @@ use leptos::prelude::*;
 use node::protocol::{Arriving, MessageAction};
 use page_protocol::{Comparison, ConfirmableAction, Request};
 use raft_core::{Instant, NodeId};
+use story::flights::Flight;
 
 use crate::control::app::{App, app};
+use crate::state::inside::selection::Selection;
 use crate::state::panel::Panel;
+use crate::views::asking;
 use crate::views::common::field;
 use crate::views::common::widgets::{
     self, RequestButton, flag, item, panel_flag, panel_list, panel_text, pressed, request, text,
@@ -41,7 +44,7 @@ pub(crate) fn InstantPanel() -> impl IntoView {
         <Changed />
         <OnTheWay />
         <div class="instant" role="group" aria-label="This instant" hidden=is_present()>
-            <h3>"This instant"</h3>
+            <h4>"This instant"</h4>
             {field::line(note, "note", "Note at this instant", pinned, Request::Note)}
             {field::line(name, "name", "Name of this run", run_name, Request::Rename)}
             <button data-do="go-live" disabled=flag(are_processes) title=text(|app| if are_processes(app) {
@@ -70,7 +73,7 @@ const OPERATIONS: [Operation; 5] = [
     (MessageAction::Deliver, "operate deliver", "Deliver it now"),
 ];
 
-/// The messages in flight, the actions on the selected one, and the timers.
+/// The messages in flight, and the timers.
 #[component]
 fn OnTheWay() -> impl IntoView {
     Effect::new(|| {
@@ -101,26 +104,18 @@ fn Messages() -> impl IntoView {
     });
     view! {
         <div class="surgery" role="group" aria-label="On the way">
-            <h3>"On the way"</h3>
+            <h4>"On the way"</h4>
             {panel_list(|panel| {
                 let messages = panel.on_the_way.iter().flat_map(|all| &all.messages);
                 messages.map(|(to, arriving)| message(*to, *arriving)).collect()
             })}
             <span class="now" hidden=panel_flag(move |panel| counted(panel).is_empty())>{panel_text(counted)}</span>
-            <div class="message-acts" hidden=panel_flag(|panel| grabbed(panel).is_none())>
-                <span>"With the selected message:"</span>
-                {panel_list(|panel| {
-                    held_operations(panel).map(|(action, name, label)| item(name.to_owned(), move || view! {
-                        <RequestButton name=name.to_owned() label=label does=Request::AlterMessage(action) />
-                    })).collect()
-                })}
-            </div>
             <select data-say="fire" aria-label="Fire a timer" prop:value="" on:change=fire>
                 <option value="">"fire the timer of…"</option>
                 {panel_list(|panel| panel.timeline.members.iter().copied().map(widgets::node_option).collect())}
             </select>
             <p class="hint" hidden=flag(|app| !app.options().features.pre_vote && !app.options().features.check_quorum)>
-                "A fired timer elects nobody while the other nodes hear a leader: they refuse their votes. To change the leader, choose Make leader in the menu of a node."
+                "A fired timer elects nobody while the other nodes hear a leader: they refuse their votes. To change the leader, choose Make leader on the card of a node."
             </p>
         </div>
     }
@@ -171,7 +166,7 @@ fn message(to: NodeId, arriving: Arriving) -> widgets::Item {
     item(format!("{name} {label}"), move || {
         view! {
             <button data-do=name aria-pressed=panel_text(move |panel| pressed(is_grabbed(panel)))
-                title=format!("{} → {to}: {}", id.from, arriving.summary) on:click=request(move || Request::Grab(to, id))>{label}</button>
+                title=format!("{} → {to}: {}", id.from, arriving.summary) on:click=widgets::act(move || asking::open_card(Selection::Message((&Flight::to(to, &arriving)).into())))>{label}</button>
         }
     })
 }
@@ -181,7 +176,7 @@ fn message(to: NodeId, arriving: Arriving) -> widgets::Item {
 fn Changed() -> impl IntoView {
     view! {
         <div class="changed" role="status" hidden=panel_flag(|panel| panel.changed.is_empty())>
-            <h3>"Changed "<small>"since the instant shown before"</small></h3>
+            <h4>"Changed "<small>"since the instant shown before"</small></h4>
             {panel_list(|panel| {
                 let changes = panel.changed.iter().cloned().enumerate();
                 changes.map(|(position, text)| item(format!("{position} {text}"), move || view! { <span>{text}</span> })).collect()

@@ -1,4 +1,0 @@
-//! The inspector: the selection, and the votes of an election.
-
-pub mod election;
-pub mod selection;

@@ -1,0 +1,117 @@
+//! The cards: the inside of a node, an entry or a message, and the answer to *Why?*. All have the [`parts`] in common.
+
+mod entry;
+pub(crate) mod instant;
+mod message;
+mod node;
+mod parts;
+mod rule;
+pub(crate) mod why;
+
+use leptos::prelude::*;
+use raft_core::{LogIndex, NodeId};
+use story::cards::SentMessage;
+use story::flights::Flight;
+use web_sys::KeyboardEvent;
+
+use super::asking::questions;
+use super::common::widgets::{flag, text};
+use crate::control::app::{App, app};
+use crate::control::browser;
+use crate::state::inside::selection::{Selection, SideTab};
+use instant::InstantPanel;
+
+/// What the card is about.
+#[derive(Clone, PartialEq)]
+enum Subject {
+    Nothing,
+    /// A cluster without a leader.
+    Cluster,
+    Node(NodeId),
+    Entry(NodeId, LogIndex),
+    /// The lines that the timeline has for an event, and the message if it is one.
+    Event(Vec<String>, Option<SentMessage>),
+}
+
+/// The card of the selection; without one, that of the leader.
+#[component]
+pub(crate) fn Inside() -> impl IntoView {
+    let subject = Memo::new(|_| subject(&app()));
+    Effect::new(move || {
+        let entry = match subject.get() {
+            Subject::Entry(id, index) => Some((id, index)),
+            _ => None,
+        };
+        if !questions().is_open.get() {
+            questions().meant.set(Vec::from_iter(entry));
+        }
+    });
+    if let Some(card) = browser::find("#inside") {
+        browser::on_before(&card, "keydown", |event: KeyboardEvent| {
+            if event.key() == "Escape" && browser::find("#inside :is(input, select):focus").is_none() {
+                event.prevent_default();
+                parts::close();
+            }
+        });
+    }
+    let title = text(|app| match app.signals.selected.get() {
+        _ if app.signals.side_tab.get() != SideTab::Inside => String::new(),
+        Selection::Leader if compares(app) => "Comparison".to_owned(),
+        selection => selection.title(&app.shown()),
+    });
+    let body = move || match subject.get() {
+        Subject::Nothing => ().into_any(),
+        Subject::Cluster => entry::commit(None),
+        Subject::Node(id) => node::body(id),
+        Subject::Entry(id, index) => entry::body(id, index),
+        Subject::Event(lines, sent) => (parts::paragraphs(lines), sent.map(message::body)).into_any(),
+    };
+    // The buttons of an entry stay while they lead to its neighbours, so they keep the focus.
+    let kind = Memo::new(move |_| std::mem::discriminant(&*subject.read()));
+    let chosen = move || match subject.get() {
+        Subject::Node(id) => Some(id),
+        _ => None,
+    };
+    let actions = move || {
+        kind.with(|_| ());
+        match subject.get_untracked() {
+            Subject::Node(_) => chosen().map(node::actions).into_any(),
+            Subject::Entry(..) => entry::actions(),
+            Subject::Event(..) => message::actions(),
+            Subject::Nothing | Subject::Cluster => ().into_any(),
+        }
+    };
+    let is_simple = flag(|app| app.is_simple());
+    let body = view! { <div>{body}</div><div class="of-instant" hidden=is_simple><InstantPanel /></div> };
+    parts::frame("card", title, parts::close, body.into_any(), actions.into_any())
+}
+
+fn subject(app: &App) -> Subject {
+    if app.signals.side_tab.get() != SideTab::Inside {
+        return Subject::Nothing;
+    }
+    app.signals.changes.track();
+    match app.signals.selected.get() {
+        Selection::Leader if compares(app) => Subject::Nothing,
+        Selection::Leader => app
+            .shown()
+            .leader()
+            .map_or(Subject::Cluster, |leader| Subject::Node(leader.id)),
+        Selection::Node(id) => Subject::Node(id),
+        Selection::Entry(id, index) => Subject::Entry(id, index),
+        Selection::Message(sent) => Subject::Event(Vec::new(), Some(sent)),
+        Selection::Event { lines, .. } => {
+            app.signals.panel.track();
+            Subject::Event(
+                lines,
+                instant::grabbed(&app.panel.borrow()).map(|(to, arriving)| (&Flight::to(*to, arriving)).into()),
+            )
+        }
+    }
+}
+
+/// Reports whether two runs are compared.
+fn compares(app: &App) -> bool {
+    app.signals.panel.track();
+    app.panel.borrow().comparison.is_some()
+}

@@ -1,0 +1,120 @@
+//! The card of an entry: who has it, who has confirmed it, and why it is committed or not.
+
+use leptos::prelude::*;
+use raft_core::{LogIndex, NodeId};
+use story::cards::LogCell;
+
+use super::parts;
+use crate::control::app::{App, app};
+use crate::state::glossary::words;
+use crate::state::inside::selection::Selection;
+use crate::state::logs::commit::{self, CommitClaim, Copy};
+use crate::state::logs::entry;
+use crate::state::why;
+use crate::views::common::canvas;
+use crate::views::common::widgets::{act, current, text};
+
+pub(super) fn body(id: NodeId, index: LogIndex) -> AnyView {
+    let lines = Memo::new(move |_| {
+        let app = app();
+        app.signals.changes.track();
+        let cluster = app.shown();
+        let node = cluster.node(id)?;
+        let claims = node
+            .entry(index)
+            .map(|_| entry::claims(&cluster, node, index))
+            .unwrap_or_default();
+        Some((
+            entry::about(node, index),
+            claims.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        ))
+    });
+    view! {
+        {move || current(lines).map(|(about, _)| parts::paragraphs(about))}
+        {commit(Some((id, index)))}
+        <div class="entry-facts">{move || current(lines).map(|(_, claims)| parts::paragraphs(claims))}</div>
+    }
+    .into_any()
+}
+
+/// Explains the commit of an entry; without one, that of the oldest entry that is not committed.
+pub(super) fn commit(selected: Option<LogCell>) -> AnyView {
+    let shown = Memo::new(move |_| {
+        let app = app();
+        app.signals.version.track();
+        let now = app.shown_at();
+        let is_violated = app
+            .panel
+            .borrow()
+            .verdict
+            .violation
+            .as_ref()
+            .is_some_and(|first| first.at <= now);
+        commit::why(&app.shown(), now, selected).map(|why| if is_violated { why.after_violation() } else { why })
+    });
+    (move || current(shown).map(|mut why| {
+// The list of the copies says this.
+why.reasons.retain(|reason| !matches!(reason, CommitClaim::KnownUpTo(..)));
+let reasons = why.text();
+        view! {
+            <div class="commit" style:--c=canvas::term_variable(why.term)>
+                <h4>{why.title.to_string()}" "<small>{why.paper}</small></h4>
+                <dl>{[Copy::Counted, Copy::There, Copy::Missing, Copy::Down].map(|kind| copies(&why.copies, kind, selected)).collect_view()}</dl>
+                <p>{reasons}</p>
+            </div>
+        }
+    }))
+    .into_any()
+}
+
+/// Lists the nodes whose copies are of one kind.
+fn copies(all: &[(NodeId, Copy)], kind: Copy, selected: Option<LogCell>) -> Option<AnyView> {
+    let (class, name) = match kind {
+        Copy::Counted => ("counted", "stored and confirmed"),
+        Copy::There => ("there", "stored, not confirmed"),
+        Copy::Missing => ("missing", "not stored"),
+        Copy::Down => ("down", "crashed"),
+    };
+    let node = |&(id, _): &(NodeId, Copy)| {
+        let question = selected.map_or(why::of_state(id), |(_, index)| {
+            why::of_node(&format!("entry {index}"), Some(id))
+        });
+        view! { <button class=class aria-label=id.to_string() title="Why?" data-why=question>{id.0.to_string()}</button> }
+    };
+    let nodes: Vec<_> = all.iter().filter(|(_, copy)| *copy == kind).map(node).collect();
+    (!nodes.is_empty()).then(|| view! { <dt data-word=words::copy(kind)>{name}</dt><dd>{nodes}</dd> }.into_any())
+}
+
+/// Returns the buttons that lead to the neighbours of the selected entry, and the one that asks about it.
+pub(super) fn actions() -> AnyView {
+    let step = |by: i64, name: &'static str, sign: &'static str| {
+        let go = act(move || {
+            let app = app();
+            if let Some((id, index)) = untrack(|| neighbour(&app, by)) {
+                app.select(Selection::Entry(id, index));
+            }
+        });
+        view! { <button aria-label=name title=name aria-disabled=text(move |app| neighbour(app, by).is_none().to_string()) on:click=go>{sign}</button> }
+    };
+    let question = text(|app| match app.signals.selected.get() {
+        Selection::Entry(id, index) => app
+            .shown()
+            .node(id)
+            .map(|node| why::of_entry(node, index))
+            .unwrap_or_default(),
+        _ => String::new(),
+    });
+    view! { {step(-1, "Previous entry", "‹")}{step(1, "Next entry", "›")}<button data-do="why-entry" data-why=question>"Why?"</button> }.into_any()
+}
+
+/// Returns the entry so far after the selected one. A snapshot counts as one entry.
+fn neighbour(app: &App, by: i64) -> Option<LogCell> {
+    let Selection::Entry(id, index) = app.signals.selected.get() else {
+        return None;
+    };
+    let (cluster, index) = (app.shown(), LogIndex(index.0.checked_add_signed(by)?));
+    let node = cluster.node(id)?;
+    (node.snapshot_index.max(LogIndex(1))..=node.last_index())
+        .contains(&index)
+        .then_some((id, index))
+}

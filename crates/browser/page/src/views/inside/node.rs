@@ -1,0 +1,182 @@
+//! The card of a node: its disk and its memory, what it knows as a leader, and what a person can do to it.
+
+use leptos::prelude::*;
+use node::protocol::Status;
+use page_protocol::Request;
+use raft_core::{LogIndex, NodeId, Progress, Role};
+use story::cluster::{Node, RunState};
+use story::quorum::Tally;
+
+use super::{entry, parts};
+use crate::control::app::{App, app};
+use crate::state::inside::election::{Vote, tally, votes};
+use crate::state::inside::node::{details, in_memory, on_disk, recovered};
+use crate::state::inside::selection::Selection;
+use crate::state::why;
+use crate::views::asking;
+use crate::views::common::widgets::{Text, act, current, flag, item, list, text};
+use crate::views::ring::node_acts::{self, NodeAct};
+
+/// Follows a value of a node. It is the default until the node has reported its state.
+fn follow<T: Default + PartialEq + Send + Sync + 'static>(id: NodeId, look: fn(&App, &Node, &Status) -> T) -> Memo<T> {
+    Memo::new(move |_| {
+        let app = app();
+        app.signals.version.track();
+        app.shown()
+            .node(id)
+            .and_then(|node| Some(look(&app, node, node.status.as_ref()?)))
+            .unwrap_or_default()
+    })
+}
+
+pub(super) fn body(id: NodeId) -> AnyView {
+    let says = move |say: fn(&App, &Node) -> String| {
+        text(move |app| app.shown().node(id).map(|node| say(app, node)).unwrap_or_default())
+    };
+    let failure = says(|_, node| {
+        if let RunState::Failed(why) = &node.power {
+            why.clone()
+        } else {
+            String::new()
+        }
+    });
+    let kept = says(|app, node| {
+        if node.is_in_memory() && !app.shows_past() {
+            "only in memory here: a crash erases it"
+        } else {
+            "survives a crash (figure 2)"
+        }
+        .to_owned()
+    });
+    let lost = says(|_, node| {
+        if node.is_up() {
+            "a crash erases it"
+        } else {
+            "lost in the crash"
+        }
+        .to_owned()
+    });
+    let leads = follow(id, |_, node, _| node.role() == Some(Role::Leader));
+    let (details, ballots) = (
+        follow(id, |_, node, status| details(node, status)),
+        follow(id, |app, node, _| (votes(&app.shown(), node.id), tally(node))),
+    );
+    view! {
+        <p class="bad">{failure}</p>
+        <div class="durable"><h4>"Disk "<small>{kept}</small></h4>{parts::fields(follow(id, |_, node, status| on_disk(node, status)))}</div>
+        <div class="volatile">
+            <h4>"Memory "<small>{lost}</small></h4>{parts::fields(follow(id, |app, node, status| in_memory(node, status, app.shown_at())))}
+            {move || current(leads).then(|| followers(id))}
+        </div>
+        {move || election(current(ballots))}
+        {move || current(leads).then(|| losers(id))}
+        <h4>"Details"</h4>
+        <dl class="node-details">{move || current(details).into_iter().map(|(name, value)| view! { <dt>{name}</dt><dd>{value}</dd> }).collect_view()}</dl>
+        <p><small>{says(|_, node| node.recovery.as_ref().map(recovered).unwrap_or_default())}</small></p>
+        {move || current(leads).then(|| entry::commit(None))}
+    }
+    .into_any()
+}
+
+/// Returns what a leader knows of each follower.
+fn followers(leader: NodeId) -> AnyView {
+    let all = follow(leader, |_, _, status| status.progress.clone());
+    let row = move |&Progress { id, .. }: &Progress| {
+        item(id.0.to_string(), move || {
+            let says = move |say: fn(&Progress) -> String| -> Text {
+                Box::new(move || current(all).iter().find(|it| it.id == id).map(say).unwrap_or_default())
+            };
+            let of_match = says(|it| why::of_node(&format!("entry {}", it.match_index.max(LogIndex(1))), Some(it.id)));
+            view! {
+                <tr>
+                    <th>{id.to_string()}</th>
+                    <td>{parts::value(says(|it| it.next_index.to_string()), Box::new(move || why::of_next_index(Some(leader), id)))}</td>
+                    <td>{parts::value(says(|it| it.match_index.to_string()), of_match)}</td>
+                    <td>{says(|it| it.inflight_bytes.to_string())}</td>
+                </tr>
+            }
+        })
+    };
+    view! {
+        <table class="followers">
+            <tr><th>"follower"</th><th data-word="next"><code>"nextIndex"</code></th><th data-word="match"><code>"matchIndex"</code></th><th>"bytes in flight"</th></tr>
+            {list(Box::new(move || current(all).iter().map(row).collect()))}
+        </table>
+        <p><small>"Here nextIndex moves on when an entry is sent. In the paper, it waits for the reply."</small></p>
+    }
+    .into_any()
+}
+
+/// Returns a table of all votes, with reasons.
+fn election((votes, tally): (Vec<Vote>, Option<Tally>)) -> Option<AnyView> {
+    let result = match tally {
+        _ if votes.is_empty() => return None,
+        Some(Tally { count, needed, all }) => format!("{count} of {all} votes, {needed} needed (§5.2, §5.4.1)"),
+        None => "by the voters of that time".to_owned(),
+    };
+    let row = |Vote {
+                   voter,
+                   is_for,
+                   log_end,
+                   why,
+               }| {
+        let sign = parts::value(
+            Box::new(move || if is_for { "✓" } else { "–" }.to_owned()),
+            Box::new(move || why::of_node("vote", Some(voter))),
+        );
+        let log_end = match log_end {
+            (Some(term), index) => format!("{index}, {term}"),
+            (None, index) => index.to_string(),
+        };
+        view! { <tr><th>{voter.0.to_string()}</th><td>{sign}</td><td>{log_end}</td><td class="why-not">{why.to_string()}</td></tr> }
+    };
+    Some(view! {
+        <h4>"Election "<small>{result}</small></h4>
+        <table><tr><th>"node"</th><th>"vote"</th><th>"last entry now"</th><th>"why"</th></tr>{votes.into_iter().map(row).collect_view()}</table>
+    }.into_any())
+}
+
+/// Returns a paragraph for each other node of the election that this leader has won.
+fn losers(winner: NodeId) -> AnyView {
+    app().request(Request::ExplainElection(Some(winner)));
+    on_cleanup(|| app().request(Request::ExplainElection(None)));
+    let all = follow(winner, |app, node, _| {
+        app.signals.panel.track();
+        let panel = app.panel.borrow();
+        let election = panel
+            .election
+            .as_ref()
+            .filter(|it| (it.winner, it.term) == (node.id, node.term()));
+        election.map(|it| it.losers.clone()).unwrap_or_default()
+    });
+    let loser = |sentences: Vec<String>| view! { <p>{sentences.into_iter().map(|it| view! { <span>{it}</span>" " }).collect_view()}</p> };
+    view! {
+        <h4 hidden=flag(move |_| current(all).is_empty())>"The others in this election"</h4>
+        <div class="losers">{move || current(all).into_iter().map(loser).collect_view()}</div>
+    }
+    .into_any()
+}
+
+pub(super) fn actions(id: NodeId) -> AnyView {
+    let button = move |node_act: &'static NodeAct| {
+        let press = act(move || {
+            // Without a selection, the card would turn to the next leader.
+            app().signals.selected.set(Selection::Node(id));
+            parts::return_to_lesson();
+            (node_act.does)(id);
+        });
+        view! { <button disabled=flag(move |app| !node_act.can_be_done(app, id)) on:click=press>{text(move |app| (node_act.label)(app, id).to_owned())}</button> }
+    };
+    let last = move |app: &App| app.shown().node(id).map(Node::last_index).unwrap_or_default();
+    // A lesson can name any action.
+    let is_unfolded = RwSignal::new(app().shows_lesson());
+    view! {
+        {node_acts::COMMON.iter().map(button).collect_view()}
+        <button data-do="more-actions" aria-expanded=text(move |_| current(is_unfolded).to_string()) on:click=act(move || is_unfolded.update(|it| *it = !*it))>"More"</button>
+        <div hidden=flag(move |_| !current(is_unfolded))>
+            {node_acts::FURTHER.iter().map(button).collect_view()}
+            <button disabled=flag(move |app| last(app) == LogIndex::ZERO) on:click=act(move || asking::open_card(Selection::Entry(id, last(&app()))))>"Its last entry"</button>
+        </div>
+    }
+    .into_any()
+}

@@ -1,0 +1,93 @@
+//! What all cards consist of: a frame, and rows whose values can be asked about and light their entries.
+
+use leptos::prelude::*;
+use story::cards::{Field, LogCell};
+use web_sys::{FocusEvent, PointerEvent};
+
+use crate::control::app::app;
+use crate::views::asking::{self, questions};
+use crate::views::common::widgets::{self, Text, act, current, item, list};
+
+/// Returns a title with a button that closes the card, a body that scrolls, and the actions below it.
+pub(super) fn frame(name: &str, title: Text, close: fn(), body: AnyView, actions: AnyView) -> AnyView {
+    let id = format!("{name}-title");
+    view! {
+        <div class="card-head">
+            <h3 id=id.clone()>{title}</h3>
+            <button data-do=format!("close-{name}") aria-label="Close the card" title="Close the card" on:click=act(close)>"×"</button>
+        </div>
+        <div class="card-body" tabindex="0" role="group" aria-labelledby=id>{body}</div>
+        <div class="card-actions">{actions}</div>
+    }
+    .into_any()
+}
+
+/// Closes the card of the selection.
+pub(super) fn close() {
+    app().close_card();
+    asking::return_focus();
+}
+
+/// Closes the card after an action if it covers a lesson, which goes on now.
+pub(super) fn return_to_lesson() {
+    if app().shows_lesson() {
+        close();
+    }
+}
+
+pub(super) fn paragraphs(lines: Vec<String>) -> AnyView {
+    lines
+        .into_iter()
+        .map(|line| view! { <p>{line}</p> })
+        .collect_view()
+        .into_any()
+}
+
+/// Lights these entries in the logs.
+pub(super) fn light(cells: Vec<LogCell>) {
+    questions().meant.set(cells);
+    app().redraw();
+}
+
+/// Returns a row that lights its entries when a person points at it, taps it, or moves the focus into it.
+pub(super) fn row(class: &'static str, cells: Signal<Vec<LogCell>>, content: AnyView) -> AnyView {
+    let is_meant: widgets::Flag = Box::new(move || {
+        cells.try_with(|cells| !cells.is_empty() && *questions().meant.read() == *cells) == Some(true)
+    });
+    let point = move || {
+        if let Some(cells) = cells.try_get_untracked().filter(|cells| !cells.is_empty()) {
+            light(cells);
+        }
+    };
+    view! {
+        <li class=class data-meant=is_meant on:pointerenter=widgets::on(move |_: PointerEvent| point()) on:focusin=widgets::on(move |_: FocusEvent| point())>{content}</li>
+    }
+    .into_any()
+}
+
+/// Returns a value whose click asks a question.
+pub(super) fn value(value: Text, question: Text) -> AnyView {
+    view! { <button class="value" title="Why?" data-why=question><code>{value}</code></button> }.into_any()
+}
+
+/// Returns a row for each field. A row stays while its value changes, so that it can be clicked.
+pub(super) fn fields(all: Memo<Vec<Field>>) -> AnyView {
+    let one = move |(position, field): (usize, &Field)| {
+        let name = field.name.clone();
+        item(format!("{position} {name}"), move || {
+            let says = move |say: fn(&Field) -> &String| -> Text {
+                Box::new(move || current(all).get(position).map(say).cloned().unwrap_or_default())
+            };
+            let cells = Signal::derive(move || {
+                current(all)
+                    .get(position)
+                    .map(|it| it.cells.clone())
+                    .unwrap_or_default()
+            });
+            let content = view! { <code>{name}</code>{value(says(|it| &it.value), says(|it| &it.question))}<span>{says(|it| &it.meaning)}</span> };
+            row("", cells, content.into_any())
+        })
+    };
+    view! { <ul class="card-fields">{list(Box::new(move || current(all).iter().enumerate().map(one).collect()))}</ul> }
+        .into_any()
+}

@@ -1,0 +1,89 @@
+//! The use of a rule: its words, its conditions with this run's values, and its lines of Rust.
+
+use leptos::prelude::*;
+use story::cards::{Check, Code, RuleUse};
+
+use super::parts;
+use crate::state::inside::code::{ValuedLine, with_values};
+use crate::state::rules::excerpt::Excerpt;
+use crate::views::rules::paper_code;
+
+/// Returns the rule, its conditions and its code.
+pub(super) fn in_full(rule: RuleUse) -> AnyView {
+    view! { <div class="rule-use">{words(&rule)}{checks(&rule)}{code(rule.code)}</div> }.into_any()
+}
+
+/// Returns the outcome and its conditions. The rule and its code unfold.
+pub(super) fn in_short(rule: RuleUse) -> AnyView {
+    let (outcome, checks, words) = (rule.outcome.clone(), checks(&rule), words(&rule));
+    view! { <div class="rule-use"><p class="outcome">{outcome}</p>{checks}<details><summary>"The rule and its code"</summary>{words}{code(rule.code)}</details></div> }.into_any()
+}
+
+fn words(rule: &RuleUse) -> AnyView {
+    view! { <p><span>{rule.rule.clone()}</span>" "<small>{rule.paper.clone()}</small></p> }.into_any()
+}
+
+fn checks(rule: &RuleUse) -> AnyView {
+    let is_overruled = !rule.has_all_rules && !rule.is_refusal && rule.checks.iter().any(|check| !check.holds);
+    let row = |Check {
+                   holds,
+                   text,
+                   values,
+                   cells,
+               }| {
+        let (class, sign, name) = if holds {
+            ("holds", "✓", "yes")
+        } else {
+            ("fails", "✗", "no")
+        };
+        let content = view! { <i role="img" aria-label=name>{sign}</i><span>{text}</span><code>{values}</code> };
+        parts::row(class, Signal::stored(cells), content.into_any())
+    };
+    view! {
+        <ul class="card-checks">{rule.checks.iter().cloned().map(row).collect_view()}</ul>
+        {is_overruled.then(|| view! { <p class="bad">"It goes on all the same, because a rule is off."</p> })}
+    }
+    .into_any()
+}
+
+fn code(all: Vec<Code>) -> AnyView {
+    let file = paper_code::excerpts();
+    (move || match &*file.read() {
+        Some(Ok(file)) => all
+            .iter()
+            .flat_map(|code| {
+                Excerpt::find_all(file, &code.name)
+                    .into_iter()
+                    .map(|it| excerpt(it, code))
+            })
+            .collect_view()
+            .into_any(),
+        Some(Err(why)) => parts::paragraphs(vec![why.to_string()]),
+        None => ().into_any(),
+    })
+    .into_any()
+}
+
+fn excerpt(excerpt: Excerpt, code: &Code) -> AnyView {
+    let lines = with_values(&excerpt, &code.values);
+    let place = format!(
+        "{}:{}",
+        excerpt.file.rsplit('/').next().unwrap_or_default(),
+        lines.first().map_or(0, |line| line.number)
+    );
+    view! {
+        <div class="card-code">
+            <pre lang="en" data-own-text="">{lines.into_iter().map(line).collect_view()}</pre>
+            <details>
+                <summary title="Show the whole function"><code>{place}" · "{excerpt.function.clone()}"()"</code></summary>
+                <div class="source" tabindex="0" role="group" aria-label="Source code"><div lang="en" data-own-text="">{paper_code::function(excerpt.clone())}</div></div>
+            </details>
+        </div>
+    }
+    .into_any()
+}
+
+fn line(line: ValuedLine) -> impl IntoView {
+    let piece = |(text, value): (String, Option<String>)| (text, value.map(|value| view! { <mark>{value}</mark> }));
+    view! { <span style:--indent=line.indent.to_string()>{line.pieces.into_iter().map(piece).collect_view()}</span> }
+}

@@ -1,0 +1,216 @@
+//! The counts beside candidates and leaders: slots that fill as answers arrive.
+
+use leptos::html::Div;
+use leptos::prelude::*;
+use raft_core::{NodeId, Role};
+use story::cluster::Node;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement};
+
+use crate::control::browser;
+use crate::state::ring::count::{Count, Counted, count};
+use crate::state::stage::log_table;
+use crate::views::common::canvas;
+use crate::views::common::screen::{Screen, Source};
+use crate::views::common::widgets::{Item, Text, current, item, list};
+use crate::views::ring::free_room::Room;
+use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
+
+/// What a count must not cover.
+const TAKEN: &str = ".node, .node-term, .node-caption, .node-more, .side-size, .you, .tickets, .you-says";
+/// The buttons in the corners of the panel.
+const CORNERS: &str = ".cluster > button, .cluster > h2 > *, .ring-foot, .add-node";
+/// The gap around a count, as a part of a node's radius. It clears the arc of the timer.
+const GAP: f64 = 0.22;
+
+/// A count with its texts.
+#[derive(Clone, PartialEq)]
+struct Shown {
+    id: NodeId,
+    count: Count,
+    words: (String, String),
+    /// The sign of the counted entry in the table of the logs.
+    sign: String,
+}
+
+/// All counts of a ring.
+#[component]
+pub(crate) fn Counts(source: Source) -> impl IntoView {
+    let (all, layer) = (Memo::new(move |_| source.watch(shown)), NodeRef::<Div>::new());
+    // The elements have their sizes only after the views have been updated.
+    let arrange = move || {
+        if all.try_with_untracked(|all| !all.is_empty()) == Some(true) {
+            browser::after(0, move || {
+                if layer.try_get_untracked().flatten().and_then(|layer| place_all(&layer)) == Some(true) {
+                    // The pills make way.
+                    source.peek(|screen| screen.page().into_iter().for_each(|page| page.redraw()));
+                }
+            });
+        }
+    };
+    source.on_frame(Box::new(arrange));
+    Effect::new(move || {
+        all.track();
+        arrange();
+    });
+    let counts = list(Box::new(move || {
+        current(all).iter().map(|it| one(all, it.id)).collect()
+    }));
+    view! { <div class="counts" node_ref=layer>{counts}</div> }
+}
+
+fn shown(screen: &Screen) -> Vec<Shown> {
+    let cluster = screen.cluster;
+    if !screen.is_simple() || cluster.nodes().count() > DRAWN_MAX {
+        return Vec::new();
+    }
+    // At full speed a count would only flicker, unless its leader is stuck.
+    let is_fast = screen.is_calm() && screen.page().is_some_and(|page| page.slowed().is_none());
+    let told = screen
+        .page()
+        .filter(|_| !is_fast)
+        .and_then(|page| page.shown_sentence());
+    let lanes = screen.page().map(|page| page.shown_lanes());
+    let is_stuck = |leader: &Node| {
+        !cluster
+            .tally_for(leader, &|it| {
+                it.runs() && !it.paused && cluster.are_linked(it.id, leader.id)
+            })
+            .is_enough()
+    };
+    let counting = cluster
+        .nodes()
+        .filter(|node| !is_fast || (node.role() == Some(Role::Leader) && is_stuck(node)));
+    counting
+        .filter_map(|node| {
+            let count = count(cluster, node, told.as_ref().map(|it| &it.claim), lanes.as_deref())?;
+            let sign = match count.what {
+                Counted::Confirmations(index) => log_table::sign(node, index).unwrap_or_else(|| format!("#{index}")),
+                _ => String::new(),
+            };
+            Some(Shown {
+                id: node.id,
+                words: count.words(node),
+                count,
+                sign,
+            })
+        })
+        .collect()
+}
+
+fn one(all: Memo<Vec<Shown>>, id: NodeId) -> Item {
+    item(id.0.to_string(), move || {
+        let says = move |say: fn(&Shown) -> String| -> Text {
+            Box::new(move || current(all).iter().find(|it| it.id == id).map(say).unwrap_or_default())
+        };
+        let row = move |position: usize| {
+            list(Box::new(move || {
+                current(all)
+                    .iter()
+                    .find(|it| it.id == id)
+                    .map(|it| slots(&it.count, position))
+                    .unwrap_or_default()
+            }))
+        };
+        view! {
+            <div class=says(|it| if it.count.is_decided { "count decided" } else { "count" }.to_owned()) role="img" data-count=id.0.to_string()
+                aria-label=says(|it| format!("{}, {}, {}", it.id, it.words.0, it.words.1)) style:--c=says(|it| canvas::term_variable(it.count.term))>
+                <p><u>{says(|it| it.sign.clone())}</u><b>{says(|it| it.words.0.clone())}</b><span>{says(|it| it.words.1.clone())}</span></p>
+                <div>{row(0)}</div><div>{row(1)}</div>
+            </div>
+        }
+    })
+}
+
+fn slots(count: &Count, position: usize) -> Vec<Item> {
+    let Some(row) = count.rows.get(position) else {
+        return Vec::new();
+    };
+    let name = (count.rows.len() > 1).then(|| {
+        item(
+            String::new(),
+            move || view! { <small>{if position == 0 { "old" } else { "new" }}</small> },
+        )
+    });
+    let slot = |place: usize| {
+        let number = row.filled.get(place).map(|id| id.0.to_string()).unwrap_or_default();
+        let marks = [
+            (!number.is_empty(), "filled"),
+            (place + 1 == row.needed, "decides"),
+            (place >= row.needed, "spare"),
+        ];
+        let class = marks.map(|(is_so, name)| if is_so { name } else { "" }).join(" ");
+        item(
+            format!("{place} {number} {class}"),
+            move || view! { <i class=class>{number}</i> },
+        )
+    };
+    name.into_iter().chain((0..row.all).map(slot)).collect()
+}
+
+/// Puts each count on the free place nearest to its node, outside of the ring if possible. Returns whether one has moved.
+fn place_all(layer: &Element) -> Option<bool> {
+    let ring = layer.parent_element()?;
+    let (stage, space) = (
+        ring.get_bounding_client_rect(),
+        ring.parent_element()?.get_bounding_client_rect(),
+    );
+    let (nodes, width) = (browser::find_all(&ring, ".node").len(), stage.width());
+    let centre = |id: u8| {
+        let (x, y) = centre_of(NodeId(id), nodes);
+        (x * width, y * width)
+    };
+    let (mut room, mut has_moved) = (Room::around(&ring, TAKEN), false);
+    if let Ok(Some(panel)) = ring.closest(".cluster") {
+        room.avoid(&ring, &panel, CORNERS);
+    }
+    let radius = node_radius(nodes) * width;
+    for element in browser::find_all(layer, ".count") {
+        let id: u8 = element.get_attribute("data-count")?.parse().ok()?;
+        let (own, size) = (centre(id), element.get_bounding_client_rect());
+        let half = (size.width() / 2.0 + GAP * radius, size.height() / 2.0 + GAP * radius);
+        let least = (
+            space.left() - stage.left() + size.width() / 2.0,
+            space.top() - stage.top() + size.height() / 2.0,
+        );
+        let most = (
+            least.0 + space.width() - size.width(),
+            least.1 + space.height() - size.height(),
+        );
+        let is_inside = |(x, y): (f64, f64)| (least.0..=most.0).contains(&x) && (least.1..=most.1).contains(&y);
+        let distance =
+            |(x, y): (f64, f64), node: (f64, f64)| ((x - node.0).abs() - half.0).max((y - node.1).abs() - half.1);
+        let is_beside = |place| {
+            is_inside(place)
+                && (1..=nodes as u8).all(|other| distance(place, centre(other)) + 1.0 >= distance(place, own))
+        };
+        let outwards = (
+            (own.0 - width / 2.0 - 1.0).signum() * half.0,
+            (own.1 - width * ASPECT / 2.0).signum() * half.1 / 2.0,
+        );
+        let wanted = (
+            (own.0 + outwards.0).max(least.0).min(most.0),
+            (own.1 + outwards.1).max(least.1).min(most.1),
+        );
+        let place = room
+            .take(wanted, half, width / 1.5, &is_beside)
+            .or_else(|| room.take(wanted, half, width, &is_inside));
+        let shift = place.map(|(x, y)| {
+            format!(
+                "{}px {}px",
+                (x - size.width() / 2.0) as i32,
+                (y - size.height() / 2.0) as i32
+            )
+        });
+        if shift != element.get_attribute("data-placed") {
+            has_moved = true;
+            let _ = match shift {
+                Some(shift) => HtmlElement::style(element.unchecked_ref())
+                    .set_property("translate", &shift)
+                    .and(element.set_attribute("data-placed", &shift)),
+                None => element.remove_attribute("data-placed"),
+            };
+        }
+    }
+    Some(has_moved)
+}

@@ -1,0 +1,66 @@
+//! Words a decision of a core as the use of a rule: outcome, conditions, and the values in the code.
+//!
+//! The outcome comes from the event, and the conditions from the state and the message. So a test can hold one against the other.
+
+mod draft;
+mod elections;
+pub(super) mod others;
+pub(super) mod replication;
+
+use raft_core::{CommitHold, Event, FollowReason, LeadershipEvent, MembershipEvent};
+use story::cards::RuleUse;
+
+use super::transition::Transition;
+
+/// Returns the rule behind an event of a transition. Bookkeeping, such as a requested write, has none.
+pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
+    use {Event as E, LeadershipEvent as L, MembershipEvent as M};
+    Some(match *event {
+        E::ElectionTimedOut { timeout } => elections::timeout(step, timeout),
+        E::BecamePreCandidate { .. } => elections::pre_candidate(step),
+        E::BecameCandidate { term } => elections::candidate(step, term),
+        E::VoteGranted { .. } => elections::vote(step, None)?,
+        E::VoteRefused { reason, .. } => elections::vote(step, Some(reason))?,
+        E::Leadership(L::PreVoteAnswered { refusal, .. }) => elections::vote(step, refusal)?,
+        E::VoteCounted { .. } => elections::count(step),
+        E::Leadership(L::PreVoteCounted { votes, needed, .. }) => elections::pre_vote_count(step, votes, needed),
+        E::BecameFollower { term, leader, reason } => match reason {
+            FollowReason::NewerTerm { .. } => elections::newer_term(step, term),
+            FollowReason::LeaderAppeared => elections::follow(step, leader?),
+            FollowReason::NoMajority { silence } => others::no_contact(step, silence),
+            FollowReason::Removed | FollowReason::RemovedEarly => others::members(&step.after),
+            FollowReason::Rejoins | FollowReason::SkippedTerm => others::rejoin(&step.after),
+            FollowReason::Booted | FollowReason::Voted => return None,
+        },
+        E::Appended { last, .. } if step.after.view().role == raft_core::Role::Leader => {
+            replication::own_entry(step, last)
+        }
+        E::Appended { .. } | E::AppendRefused { .. } => replication::append(step)?,
+        E::Truncated { from, leader_term, .. } => replication::truncation(step, from, leader_term)?,
+        E::Matched { follower, match_index } => replication::confirmation(step, follower, match_index)?,
+        E::Backtracked {
+            follower,
+            refused,
+            next_index,
+            ..
+        } => replication::retry(step, follower, refused, next_index),
+        E::CommitAdvanced { to, ref copies, .. } if copies.is_empty() => replication::learned_commit(step, to)?,
+        E::CommitAdvanced { from, to, ref copies } => replication::commit(step, from, to, copies)?,
+        E::CommitHeld {
+            index,
+            reason: CommitHold::OlderTerm { .. },
+        } => replication::held_commit(&step.after, index)?,
+        E::Applied { first, last } => replication::apply(step, first, last),
+        E::SnapshotInstalled {
+            last_included_index,
+            last_included_term,
+            ..
+        } => others::snapshot(step, last_included_index, last_included_term),
+        E::ReadConfirmed { round } => others::read(step, round),
+        E::Leadership(L::TransferStarted { to, .. }) => others::transfer(step, to),
+        E::Leadership(L::TransferFailed(refusal)) => others::failed_transfer(step, refusal),
+        E::Membership(M::ConfigurationAdopted { .. }) => others::members(&step.after),
+        E::Membership(M::ChangeRefused(refusal)) => others::refused_change(step, refusal),
+        _ => return None,
+    })
+}

@@ -1,0 +1,162 @@
+//! Puts the use of a rule together, and has the conditions that several rules share.
+
+use std::cmp::Ordering;
+use std::fmt::Display;
+
+use raft_core::{LogIndex, NodeId, Rule, Rules, Term};
+use story::cards::{Check, Code, LogCell, RuleUse};
+use story::quorum::{Tally, Threshold};
+
+use crate::why::cards::transition::Core;
+
+/// A [`RuleUse`] that is being written.
+pub(super) struct Draft(RuleUse);
+
+impl Draft {
+    pub(super) fn new(core: &Core, outcome: String, rule: &str, paper: &str) -> Draft {
+        Draft(RuleUse {
+            outcome,
+            rule: rule.to_owned(),
+            paper: paper.to_owned(),
+            has_all_rules: core.config().rules == Rules::default(),
+            ..RuleUse::default()
+        })
+    }
+
+    pub(super) fn refusal(mut self, is_refusal: bool) -> Draft {
+        self.0.is_refusal = is_refusal;
+        self
+    }
+
+    /// Adds a condition, with its words if it holds and if it does not.
+    pub(super) fn check(mut self, holds: bool, [yes, no]: [&str; 2], values: String) -> Draft {
+        let text = if holds { yes } else { no }.to_owned();
+        self.0.checks.push(Check {
+            holds,
+            text,
+            values,
+            cells: Vec::new(),
+        });
+        self
+    }
+
+    /// Adds a condition without which the event would not exist.
+    pub(super) fn fact(self, text: &str, values: String) -> Draft {
+        self.check(true, [text, ""], values)
+    }
+
+    /// Names the entries that the last condition is about.
+    pub(super) fn about(mut self, cells: impl IntoIterator<Item = LogCell>) -> Draft {
+        if let Some(check) = self.0.checks.last_mut() {
+            check
+                .cells
+                .extend(cells.into_iter().filter(|(_, index)| *index > LogIndex::ZERO));
+        }
+        self
+    }
+
+    /// Adds the first step of both calls of figure 2.
+    pub(super) fn check_term(self, theirs: Term, ours: Term) -> Draft {
+        let values = compared(("term", theirs.0), ("currentTerm", ours.0));
+        self.check(
+            theirs >= ours,
+            ["The sender’s term is not over.", "The sender’s term is over."],
+            values,
+        )
+    }
+
+    /// Adds the count of these nodes among the voters of a core. A joint configuration has two counts.
+    pub(super) fn check_majority(self, core: &Core, nodes: &[NodeId], words: [&str; 2]) -> Draft {
+        let counted = Threshold::of(core.config().rules).count(core.view().configuration, &|id| nodes.contains(&id));
+        let with = |draft: Draft, tally: Tally, words| {
+            draft.check(tally.is_enough(), words, against(tally.count, tally.needed))
+        };
+        match counted.new_voters {
+            None => with(self, counted.voters, words),
+            Some(new) => {
+                let draft = with(
+                    self,
+                    counted.voters,
+                    [
+                        "A majority of the old voters agrees.",
+                        "Too few of the old voters agree.",
+                    ],
+                );
+                with(
+                    draft,
+                    new,
+                    [
+                        "A majority of the new voters agrees.",
+                        "Too few of the new voters agree.",
+                    ],
+                )
+            }
+        }
+    }
+
+    /// Adds the lines with this name in `www/paper-code.txt`, and the values of their expressions.
+    pub(super) fn code(mut self, name: &str, values: &[(&str, &dyn Display)]) -> Draft {
+        let values = values
+            .iter()
+            .map(|(expression, value)| ((*expression).to_owned(), value.to_string()));
+        self.0.code.push(Code {
+            name: name.to_owned(),
+            values: values.collect(),
+        });
+        self
+    }
+
+    /// Adds the lines that say how many of so many voters decide.
+    pub(super) fn majority_code(self, core: &Core, voters: usize) -> Draft {
+        self.code(
+            "majority",
+            &[
+                ("self.config.rules.full_majority", &core.config().rules.full_majority),
+                ("voters", &voters),
+            ],
+        )
+    }
+
+    pub(super) fn switch(mut self, rule: Rule) -> Draft {
+        self.0.switch = Some(rule);
+        self
+    }
+
+    pub(super) fn done(self) -> RuleUse {
+        self.0
+    }
+}
+
+/// Returns a comparison such as `term 3 > currentTerm 2`.
+pub(super) fn compared((one, left): (&str, u64), (other, right): (&str, u64)) -> String {
+    let sign = match left.cmp(&right) {
+        Ordering::Less => '<',
+        Ordering::Equal => '=',
+        Ordering::Greater => '>',
+    };
+    format!("{one} {left} {sign} {other} {right}")
+}
+
+/// Returns a count beside the needed one, such as `2 < 3`.
+pub(super) fn against(count: usize, needed: usize) -> String {
+    format!("{count} {} {needed}", if count < needed { '<' } else { '≥' })
+}
+
+/// Returns the paper's name for the term of an entry.
+pub(super) fn term_name(index: LogIndex) -> String {
+    format!("log[{index}].term")
+}
+
+/// Returns an optional node as Rust writes it, such as `Some(3)`.
+pub(super) fn optional(node: Option<NodeId>) -> String {
+    format!("{:?}", node.map(|node| node.0))
+}
+
+/// Returns the term of an entry, also of the last one in a snapshot. Before the first entry, it is 0.
+pub(super) fn term_at(core: &Core, index: LogIndex) -> Option<Term> {
+    let view = core.view();
+    if index == view.snapshot_index() {
+        return Some(view.snapshot.map_or(Term(0), |snapshot| snapshot.last_included_term));
+    }
+    view.entry(index).map(|entry| entry.term)
+}

@@ -1,0 +1,288 @@
+//! The rules of terms, timers, pre-votes and votes.
+
+use raft_core::{Duration, LogIndex, Message, NodeId, Role, Rule, Term, VoteRefusal};
+use story::cards::RuleUse;
+
+use super::draft::{Draft, against, compared, optional, term_at, term_name};
+use crate::why::cards::transition::Transition;
+
+const PRE_VOTE: &str = "Before a node starts a term, it asks whether it could win. So a node that was cut off cannot depose a working leader.";
+
+pub(super) fn timeout(step: &Transition, timeout: Duration) -> RuleUse {
+    let (id, timeout) = (step.id(), format!("{} ms", trace::timer_ms(timeout)));
+    let rule = "A node that hears no leader for a whole timeout takes it for dead. Each node draws its timeout at random, so one is usually first.";
+    let draft = Draft::new(&step.before, format!("{id}’s timer runs out."), rule, "§5.2");
+    let draft = if step.is_by_hand {
+        draft.fact("Its timer was fired by hand.", String::new())
+    } else {
+        draft.fact("It has heard no leader and given no vote.", timeout.clone())
+    };
+    let asks_first = step.before.options().features.pre_vote;
+    draft
+        .code(
+            "follower-timeout",
+            &[
+                ("self.timer.timeout", &timeout),
+                ("self.options.features.pre_vote", &asks_first),
+            ],
+        )
+        .done()
+}
+
+pub(super) fn pre_candidate(step: &Transition) -> RuleUse {
+    let (id, view) = (step.id(), step.before.view());
+    let last_term = term_at(&step.before, view.last_index()).unwrap_or_default();
+    Draft::new(
+        &step.before,
+        format!("{id} asks for pre-votes, and keeps its term."),
+        PRE_VOTE,
+        "dissertation 9.6",
+    )
+    .code(
+        "pre-vote-ask",
+        &[
+            ("term", &view.term.0),
+            ("self.log.last_index()", &view.last_index()),
+            ("self.log.last_term()", &last_term.0),
+        ],
+    )
+    .switch(Rule::PreVoteKeepsTerm)
+    .done()
+}
+
+pub(super) fn pre_vote_count(step: &Transition, votes: u8, needed: u8) -> RuleUse {
+    let (id, stands) = (step.id(), step.after.view().term > step.before.view().term);
+    let outcome = if stands {
+        format!("{id} wins the pre-vote.")
+    } else {
+        format!("{id} waits for more pre-votes.")
+    };
+    let mut draft = Draft::new(&step.before, outcome, PRE_VOTE, "dissertation 9.6")
+        .refusal(!stands)
+        .check(
+            votes >= needed,
+            ["A majority would vote for it.", "Too few would vote for it so far."],
+            against(votes.into(), needed.into()),
+        );
+    if step.before.view().is_rejoining {
+        draft = without_disk(draft);
+    }
+    draft
+        .code("pre-vote-count", &[("tally.is_enough()", &(votes >= needed))])
+        .done()
+}
+
+pub(super) fn candidate(step: &Transition, term: Term) -> RuleUse {
+    let id = step.id();
+    let rule = "A candidate enters the next term, in which all votes are free again. It votes for itself, and asks all others.";
+    Draft::new(
+        &step.before,
+        format!("{id} starts term {} and asks for votes.", term.0),
+        rule,
+        "§5.2, figure 2",
+    )
+    .code(
+        "candidate-start",
+        &[
+            ("term", &term.0),
+            ("self.hard_state.term", &step.before.view().term.0),
+            ("self.config.id", &id.0),
+        ],
+    )
+    .done()
+}
+
+/// Returns the rule for the answer to a request for a vote or a pre-vote.
+pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<RuleUse> {
+    let (candidate, message) = step.message.as_ref()?;
+    let (theirs, is_pre_vote) = match message {
+        Message::RequestVote(it) | Message::RequestVoteNow(it) => ((it.last_log_term, it.last_log_index), false),
+        Message::PreVote(it) => ((it.last_log_term, it.last_log_index), true),
+        _ => return None,
+    };
+    let (id, term, view) = (step.id(), message.term(), step.before.view());
+    let outcome = match refusal {
+        Some(_) => format!("{id} says no to {candidate}."),
+        None if is_pre_vote => format!("{id} would vote for {candidate}."),
+        None => format!("{id} gives its vote to {candidate}."),
+    };
+    let (rule, paper) = match refusal {
+        Some(VoteRefusal::HearsLeader { .. }) => (
+            "A node that has just heard from its leader sees no need for an election.",
+            "dissertation 4.2.3",
+        ),
+        _ if is_pre_vote => (PRE_VOTE, "dissertation 9.6"),
+        _ => (
+            "A node has one vote in each term, and gives it only to a candidate whose log is at least as new as its own. So every leader has all committed entries.",
+            "§5.2, §5.4.1",
+        ),
+    };
+    let mut draft = Draft::new(&step.before, outcome, rule, paper)
+        .refusal(refusal.is_some())
+        .check_term(term, view.term);
+    if term < view.term {
+        let (name, ours) = if is_pre_vote {
+            ("pre-vote-answer", "ours")
+        } else {
+            ("vote-stale", "self.hard_state.term")
+        };
+        return Some(
+            draft
+                .code(name, &[("request.term", &term.0), (ours, &view.term.0)])
+                .done(),
+        );
+    }
+    let hears = ["It hears no leader.", "It leads, or has just heard from the leader."];
+    if let Some(VoteRefusal::HearsLeader { leader }) = refusal {
+        let (name, call) = if is_pre_vote {
+            ("pre-vote-answer", "self.heard_leader()")
+        } else {
+            ("vote-led", "self.protected_leader()")
+        };
+        let draft = draft.check(false, hears, format!("leaderId {}", leader.0));
+        return Some(
+            draft
+                .code(name, &[(call, &optional(Some(leader)))])
+                .switch(Rule::NoVoteWhileLed)
+                .done(),
+        );
+    }
+    // A newer term frees the vote.
+    let given = view.voted_for.filter(|_| term == view.term);
+    draft = if is_pre_vote {
+        draft.check(true, hears, String::new())
+    } else {
+        let values = format!("votedFor {}", given.map_or("–".to_owned(), |node| node.0.to_string()));
+        draft.check(
+            given.is_none_or(|node| node == *candidate),
+            ["No other node has its vote.", "Its vote in this term is taken."],
+            values,
+        )
+    };
+    Some(
+        match refusal {
+            Some(VoteRefusal::AlreadyVoted { .. }) => draft
+                .code(
+                    "vote-once",
+                    &[
+                        ("self.hard_state.voted_for", &optional(given)),
+                        ("candidate", &candidate.0),
+                    ],
+                )
+                .switch(Rule::VoteOnce),
+            Some(VoteRefusal::Leading) => draft
+                .code("vote-leading", &[("self.role", &format!("{:?}", view.role))])
+                .switch(Rule::LeaderKeepsItsVote),
+            Some(VoteRefusal::Rejoining) => without_disk(draft).code(
+                "vote-rejoining",
+                &[("their_last_term", &theirs.0.0), ("their_last_index", &theirs.1)],
+            ),
+            _ => compare_logs(draft, step, *candidate, theirs),
+        }
+        .done(),
+    )
+}
+
+fn without_disk(draft: Draft) -> Draft {
+    draft.check(
+        false,
+        ["", "It may have lost its disk, and has not caught up."],
+        String::new(),
+    )
+}
+
+fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Term, LogIndex)) -> Draft {
+    let view = step.after.view();
+    // Only without a rule does a leader get here. It compares the log with which it was elected.
+    let is_own = |entry: &&raft_core::Entry<_>| view.role == Role::Leader && entry.term == view.term;
+    let last = LogIndex(view.last_index().0 - view.log.iter().rev().take_while(is_own).count() as u64);
+    let ours = (term_at(&step.after, last).unwrap_or_default(), last);
+    let values = if theirs.0 == ours.0 {
+        compared(("lastLogIndex", theirs.1.0), ("log.length", ours.1.0))
+    } else {
+        compared(("lastLogTerm", theirs.0.0), (&term_name(last), ours.0.0))
+    };
+    let draft = draft
+        .check(
+            theirs >= ours,
+            [
+                "The candidate’s log is at least as new.",
+                "The candidate’s log is older.",
+            ],
+            values,
+        )
+        .about([(candidate, theirs.1), (view.id, ours.1)])
+        .switch(Rule::CompareLogsBeforeVoting);
+    if step.before.config().rules.compare_term_before_length {
+        draft.code(
+            "vote-log",
+            &[
+                ("is_behind", &(theirs < ours)),
+                ("their_last_term", &theirs.0.0),
+                ("their_last_index", &theirs.1),
+                ("our_last_term", &ours.0.0),
+                ("our_last_index", &ours.1),
+            ],
+        )
+    } else {
+        draft.code(
+            "vote-length",
+            &[("their_last_index", &theirs.1), ("our_last_index", &ours.1)],
+        )
+    }
+}
+
+pub(super) fn count(step: &Transition) -> RuleUse {
+    let (id, view) = (step.id(), step.after.view());
+    let wins = view.role == Role::Leader;
+    let outcome = if wins {
+        format!("{id} becomes leader.")
+    } else {
+        format!("{id} waits for more votes.")
+    };
+    let rule = "A candidate needs the votes of more than half of all voters. Any two majorities share a node, so a term has at most one leader.";
+    Draft::new(&step.before, outcome, rule, "§5.2, figure 2")
+        .refusal(!wins)
+        .check_majority(
+            &step.before,
+            view.votes,
+            ["A majority has voted for it.", "Too few have voted for it so far."],
+        )
+        .code("vote-count", &[("tally.is_enough()", &wins)])
+        .majority_code(&step.before, step.before.view().configuration.voters().count())
+        .switch(Rule::FullMajority)
+        .done()
+}
+
+pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
+    let (id, ours) = (step.id(), step.before.view().term);
+    let theirs = step.message.as_ref().map_or(term, |(_, message)| message.term());
+    let rule = "A higher term in a message shows that a node is out of date. It enters that term as a follower, also if it was the leader.";
+    Draft::new(
+        &step.before,
+        format!("{id} enters {term} as a follower."),
+        rule,
+        "§5.1, figure 2",
+    )
+    .check(
+        theirs > ours,
+        ["The message has a higher term.", "The message has no higher term."],
+        compared(("term", theirs.0), ("currentTerm", ours.0)),
+    )
+    .code(
+        "higher-term",
+        &[("message.term()", &theirs.0), ("self.hard_state.term", &ours.0)],
+    )
+    .switch(Rule::NewerTermStepsDown)
+    .done()
+}
+
+pub(super) fn follow(step: &Transition, leader: NodeId) -> RuleUse {
+    let (id, view, term) = (step.id(), step.before.view(), step.after.view().term);
+    let known = view.leader.filter(|_| view.term == term);
+    let rule = "Only the winner of a term sends entries and heartbeats. A node that gets one follows the sender, and a candidate gives up.";
+    Draft::new(&step.before, format!("{id} follows {leader}."), rule, "§5.2, figure 2")
+        .check_term(term, view.term)
+        .code("follow", &[("self.leader", &optional(known)), ("leader", &leader.0)])
+        .done()
+}

@@ -1,0 +1,237 @@
+//! The rules of starts, clients, snapshots and members, and those that keep a leader in place or move it.
+
+use ftqueue::Sequence;
+use raft_core::{Duration, LogIndex, NodeId, ReadRound, Refusal, Rule, Term};
+use story::cards::RuleUse;
+
+use super::draft::{Draft, compared, optional, term_at};
+use crate::why::cards::transition::{Core, Transition};
+
+const TRANSFER: &str = "A leader brings another voter up to date, and asks it to start an election at once. It gives up after one timeout.";
+
+/// Returns what a node that has just started knows.
+pub(in crate::why::cards) fn start(core: &Core) -> RuleUse {
+    let view = core.view();
+    let (id, base) = (view.id, view.snapshot_index());
+    let rule = "A crash erases the queues and the commit index. When a leader says again what is committed, the node rebuilds its queues from its log.";
+    Draft::new(
+        core,
+        format!("{id} keeps only what is on its disk."),
+        rule,
+        "§5.3, figure 2",
+    )
+    .fact("Term and vote are on the disk.", format!("currentTerm {}", view.term.0))
+    .fact("The log is on the disk.", format!("log.length {}", view.last_index()))
+    .about([(id, view.last_index())])
+    .code("start", &[("snapshot_index", &base)])
+    .switch(Rule::WaitForFsync)
+    .done()
+}
+
+/// Returns how many of so many voters a decision needs.
+pub(in crate::why::cards) fn majority(core: &Core, voters: usize) -> RuleUse {
+    let needed = if core.config().rules.full_majority {
+        voters / 2 + 1
+    } else {
+        (voters / 2).max(1)
+    };
+    let rule = "Elections and commits need more than half of all voters, whether these run or not. So two groups can never both decide.";
+    Draft::new(
+        core,
+        format!("A decision needs {needed} of {voters} voters."),
+        rule,
+        "§5.2",
+    )
+    .majority_code(core, voters)
+    .switch(Rule::FullMajority)
+    .done()
+}
+
+/// Returns why a leader that was replaced goes on.
+pub(in crate::why::cards) fn unaware(core: &Core) -> RuleUse {
+    let (id, term) = (core.view().id, core.view().term);
+    let rule = "A node knows only what messages tell it. An old leader goes on until it hears of a higher term, but it cannot commit without a majority.";
+    Draft::new(core, format!("{id} still leads {term}."), rule, "§5.1")
+        .fact("No higher term has reached it.", format!("currentTerm {}", term.0))
+        .code("higher-term", &[("self.hard_state.term", &term.0)])
+        .done()
+}
+
+pub(in crate::why::cards) fn redirect(core: &Core, leader: NodeId) -> RuleUse {
+    let node = core.view().id;
+    let rule = "Only the leader takes requests. Any other node names the leader that it knows.";
+    Draft::new(core, format!("{node} sends the client to {leader}."), rule, "§8")
+        .code("redirect", &[("self.leader", &optional(Some(leader)))])
+        .done()
+}
+
+/// Returns why the second of two entries with the same write changes nothing.
+pub(in crate::why::cards) fn repeat(core: &Core, sequence: Sequence, [first, index]: [LogIndex; 2]) -> RuleUse {
+    let id = core.view().id;
+    let rule = "A client numbers its writes. The queues remember the last number and its answer, so a write that comes again counts once.";
+    Draft::new(
+        core,
+        format!("Entry {index} repeats entry {first}, and changes nothing."),
+        rule,
+        "§8",
+    )
+    .fact("Both entries have the same client and number.", sequence.0.to_string())
+    .about([(id, first), (id, index)])
+    .code("repeat", &[("sequence", &sequence.0)])
+    .switch(Rule::DeduplicateInMachine)
+    .done()
+}
+
+pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
+    let id = step.id();
+    let rule = "A leader may have been replaced without knowing it. So before it answers a read, a majority must answer a new round of heartbeats.";
+    Draft::new(
+        &step.before,
+        format!("{id} knows that it still led when the read arrived."),
+        rule,
+        "§8",
+    )
+    .fact("A majority has answered this round.", format!("readRound {}", round.0))
+    .code(
+        "read",
+        &[
+            ("confirmed", &round.0),
+            ("self.commit_index", &step.after.view().commit_index),
+            ("applied", &step.after.view().last_applied),
+        ],
+    )
+    .switch(Rule::ConfirmLeadershipBeforeRead)
+    .done()
+}
+
+pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUse {
+    let (id, last) = (step.id(), step.before.view().last_index());
+    let rule = "The leader has deleted old entries, and kept only their result. A follower that needs one of them gets this snapshot instead.";
+    Draft::new(
+        &step.before,
+        format!("{id} replaces its log and its queues with the snapshot."),
+        rule,
+        "§7, figure 13",
+    )
+    .check(
+        term_at(&step.before, index) != Some(term),
+        [
+            "It lacks the snapshot’s last entry.",
+            "It has the snapshot’s last entry.",
+        ],
+        compared(("lastIncludedIndex", index.0), ("log.length", last.0)),
+    )
+    .about([(id, index)])
+    .code("install", &[("index", &index), ("term", &term.0)])
+    .done()
+}
+
+pub(super) fn no_contact(step: &Transition, silence: Duration) -> RuleUse {
+    let (id, silence) = (step.id(), format!("{} ms", trace::timer_ms(silence)));
+    let rule = "A leader that no majority answers for a whole timeout gives up, so that clients look for another.";
+    Draft::new(&step.before, format!("{id} stops leading."), rule, "dissertation 6.2")
+        .fact("No majority has answered it.", silence.clone())
+        .code(
+            "check-quorum",
+            &[
+                ("silence", &silence),
+                (
+                    "self.options.features.check_quorum",
+                    &step.before.options().features.check_quorum,
+                ),
+            ],
+        )
+        .done()
+}
+
+pub(in crate::why::cards) fn stretch(core: &Core) -> RuleUse {
+    let id = core.view().id;
+    let rule = "A timeout must be longer than a round trip, or no election ends. A node that measures long delays makes its timeouts longer.";
+    Draft::new(core, format!("{id} stretches its timeouts."), rule, "§5.6")
+        .code("stretch", &[("self.delays.tenths", &core.view().stretch_tenths)])
+        .done()
+}
+
+pub(super) fn transfer(step: &Transition, to: NodeId) -> RuleUse {
+    let from = step.id();
+    Draft::new(
+        &step.before,
+        format!("{from} asks {to} to take over as leader."),
+        TRANSFER,
+        "dissertation 3.10",
+    )
+    .code(
+        "transfer",
+        &[
+            ("attempt.to", &to.0),
+            ("self.log.last_index()", &step.after.view().last_index()),
+        ],
+    )
+    .switch(Rule::TransferHasDeadline)
+    .done()
+}
+
+pub(super) fn failed_transfer(step: &Transition, refusal: Refusal) -> RuleUse {
+    let node = step.id();
+    let draft = Draft::new(
+        &step.before,
+        format!("{node} cannot hand over the lead."),
+        TRANSFER,
+        "dissertation 3.10",
+    );
+    let name = if matches!(refusal, Refusal::TransferFailed(_)) {
+        "transfer-end"
+    } else {
+        "transfer-refusal"
+    };
+    refused(draft, name, refusal)
+}
+
+pub(super) fn refused_change(step: &Transition, refusal: Refusal) -> RuleUse {
+    let node = step.id();
+    let rule = "A leader checks a change of the members before it writes it into its log.";
+    refused(
+        Draft::new(
+            &step.before,
+            format!("{node} refuses to change the members."),
+            rule,
+            "dissertation 4.1",
+        ),
+        "change-refusal",
+        refusal,
+    )
+}
+
+fn refused(draft: Draft, code: &str, refusal: Refusal) -> RuleUse {
+    draft
+        .refusal(true)
+        .check(false, ["", &refusal.to_string()], String::new())
+        .code(code, &[("refusal", &format!("{refusal:?}"))])
+        .done()
+}
+
+pub(in crate::why::cards) fn members(core: &Core) -> RuleUse {
+    let view = core.view();
+    let (id, index) = (view.id, view.configuration_index);
+    let rule = "The members are an entry of the log. New ones first catch up. Then old and new voters decide together, and at last only the new ones.";
+    Draft::new(core, format!("{id} uses the members of entry {index}."), rule, "§6")
+        .fact(&view.configuration.to_string(), String::new())
+        .about([(id, index)])
+        .code("members", &[("index", &index)])
+        .switch(Rule::CommitByBothMajorities)
+        .done()
+}
+
+pub(in crate::why::cards) fn rejoin(core: &Core) -> RuleUse {
+    let node = core.view().id;
+    let rule = "A node without its disk has forgotten what it has confirmed. Its vote could elect a leader that lacks a committed entry.";
+    Draft::new(
+        core,
+        format!("Until it has caught up, {node} is only a learner."),
+        rule,
+        "dissertation 3.8",
+    )
+    .code("vote-rejoining", &[])
+    .switch(Rule::CatchUpAfterWipe)
+    .done()
+}

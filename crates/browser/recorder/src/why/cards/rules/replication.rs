@@ -1,0 +1,366 @@
+//! The rules by which entries are stored, confirmed, committed and applied.
+
+use raft_core::{Event, LogIndex, Message, NodeId, Role, Rule, Term};
+use story::cards::RuleUse;
+use story::quorum::Threshold;
+
+use super::draft::{Draft, compared, term_at, term_name};
+use crate::why::cards::transition::{Core, Transition};
+
+pub(in crate::why::cards) fn own_entry(step: &Transition, index: LogIndex) -> RuleUse {
+    let (id, term) = (step.id(), step.after.view().term);
+    let rule = "Only the leader decides the order. It adds each entry to the end of its own log, and sends copies. Stored is not yet committed.";
+    Draft::new(
+        &step.before,
+        format!("{id} stores entry {index}."),
+        rule,
+        "§5.3, figure 2",
+    )
+    .fact("It is the leader of its term.", format!("currentTerm {}", term.0))
+    .about([(id, index)])
+    .code("own-entry", &[("self.hard_state.term", &term.0), ("index", &index)])
+    .done()
+}
+
+/// Returns the rule by which a follower takes or refuses an append, unless it has ignored the message.
+pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
+    let (leader, Message::AppendEntries(append)) = step.message.as_ref()? else {
+        return None;
+    };
+    let (id, view, previous) = (step.id(), step.before.view(), append.prev_log_index);
+    // A node that may have lost its disk asks for admission before it reads an append.
+    let (mut outcome, mut is_refusal) = (
+        (!view.is_rejoining).then(|| format!("{id} restarts its timer, and stores nothing new.")),
+        false,
+    );
+    for event in &step.events {
+        match event {
+            Event::Ignored { .. } => return None,
+            Event::AppendRefused { .. } => {
+                (outcome, is_refusal) = (Some(format!("{id} refuses the message of {leader}.")), true)
+            }
+            Event::Appended { first: index, last, .. } if index == last => {
+                outcome = Some(format!("{id} stores entry {index}."))
+            }
+            Event::Appended { first, last, .. } => outcome = Some(format!("{id} stores entries {first} to {last}.")),
+            _ => {}
+        }
+    }
+    let rule = "A follower takes entries only from a current leader, and only if it has the entry before them. Then both logs are equal up to there.";
+    let draft = Draft::new(&step.before, outcome?, rule, "§5.3, figure 2")
+        .refusal(is_refusal)
+        .check_term(append.term, view.term);
+    if append.term < view.term {
+        return Some(
+            draft
+                .code(
+                    "stale-leader",
+                    &[("ours", &view.term.0), ("append.term", &append.term.0)],
+                )
+                .switch(Rule::RefuseStaleAppend)
+                .done(),
+        );
+    }
+    if previous < view.snapshot_index() {
+        let values = compared(
+            ("prevLogIndex", previous.0),
+            ("lastIncludedIndex", view.snapshot_index().0),
+        );
+        let draft = draft.fact("Its snapshot has the previous entry.", values);
+        return Some(
+            draft
+                .code(
+                    "previous-in-snapshot",
+                    &[
+                        ("prev_log_index", &previous),
+                        ("self.log.base()", &view.snapshot_index()),
+                    ],
+                )
+                .done(),
+        );
+    }
+    let ours = term_at(&step.before, previous);
+    let (lack, values) = match ours {
+        Some(ours) => (
+            "Its previous entry is from another term.",
+            compared(("prevLogTerm", append.prev_log_term.0), (&term_name(previous), ours.0)),
+        ),
+        None => (
+            "Its log ends before the previous entry.",
+            compared(("prevLogIndex", previous.0), ("log.length", view.last_index().0)),
+        ),
+    };
+    let found = format!("{:?}", ours.map(|term| term.0));
+    let draft = draft
+        .check(
+            ours == Some(append.prev_log_term),
+            ["It has the previous entry.", lack],
+            values,
+        )
+        .about([(*leader, previous), (id, previous.min(view.last_index()))])
+        .code(
+            "append-mismatch",
+            &[
+                ("prev_log_index", &previous),
+                ("self.log.term_at(prev_log_index)", &found),
+                ("prev_log_term", &append.prev_log_term.0),
+            ],
+        );
+    Some(draft.switch(Rule::CheckPreviousEntry).done())
+}
+
+pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Option<RuleUse> {
+    let (id, view, leader) = (step.id(), step.before.view(), step.message.as_ref()?.0);
+    let ours = term_at(&step.before, index)?;
+    let rule = "Where a follower’s log contradicts the leader’s, the leader’s wins. No dropped entry was committed, because a leader has all of those.";
+    let draft = Draft::new(
+        &step.before,
+        format!("{id} drops its log from entry {index} on."),
+        rule,
+        "§5.3, figure 7",
+    )
+    .check(
+        ours != theirs,
+        [
+            "The leader’s entry is from another term.",
+            "The leader has the same entry.",
+        ],
+        compared((&term_name(index), ours.0), ("entry.term", theirs.0)),
+    )
+    .about([(id, index), (leader, index)])
+    .code(
+        "append-truncate",
+        &[
+            ("index", &index),
+            ("self.log.last_index()", &view.last_index()),
+            ("first_new.term", &theirs.0),
+        ],
+    );
+    Some(draft.switch(Rule::DropTailOnConflict).done())
+}
+
+pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex) -> Option<RuleUse> {
+    let id = step.id();
+    let known = step
+        .before
+        .view()
+        .progress
+        .iter()
+        .find(|it| it.id == follower)?
+        .match_index;
+    let rule = "A leader cannot see other disks. It counts a copy only when the follower has confirmed it.";
+    let draft = Draft::new(
+        &step.before,
+        format!("{id} notes that {follower} has confirmed entry {index}."),
+        rule,
+        "§5.3, figure 2",
+    )
+    .check(
+        index > known,
+        [
+            "The reply confirms more than before.",
+            "The reply confirms nothing new.",
+        ],
+        compared(
+            ("matchIndex", index.0),
+            (&format!("matchIndex[{}]", follower.0), known.0),
+        ),
+    )
+    .about([(follower, index)])
+    .code(
+        "confirmation",
+        &[
+            ("is_news", &true),
+            ("match_index", &index),
+            ("progress.match_index", &known),
+        ],
+    );
+    Some(draft.done())
+}
+
+pub(super) fn retry(step: &Transition, follower: NodeId, refused: LogIndex, next: LogIndex) -> RuleUse {
+    let id = step.id();
+    let rule =
+        "If a follower refuses, the leader goes back in its log until both agree, and sends everything from there.";
+    Draft::new(
+        &step.before,
+        format!("{id} sends {follower} its log from entry {next} on."),
+        rule,
+        "§5.3, figure 7",
+    )
+    .fact("The logs differ.", format!("prevLogIndex {refused}"))
+    .about([(id, refused), (follower, refused)])
+    .code("retry", &[("next_index", &next), ("refused", &refused)])
+    .done()
+}
+
+pub(super) fn commit(step: &Transition, from: LogIndex, index: LogIndex, copies: &[NodeId]) -> Option<RuleUse> {
+    let (id, term) = (step.id(), term_at(&step.after, index)?);
+    let draft = commit_checks(
+        &step.before,
+        format!("{id} commits its log up to entry {index}."),
+        (index, term),
+        copies,
+    )
+    .code("commit-count", &[("to", &index), ("self.commit_index", &from)]);
+    Some(
+        own_term_code(draft, &step.after, term)
+            .switch(Rule::FullMajority)
+            .done(),
+    )
+}
+
+/// Returns why a leader has not committed one of its entries.
+pub(in crate::why::cards) fn held_commit(core: &Core, index: LogIndex) -> Option<RuleUse> {
+    let view = Some(core.view()).filter(|view| view.role == Role::Leader && view.commit_index < index)?;
+    let (id, term) = (view.id, view.entry(index)?.term);
+    let own = if core.config().rules.wait_for_fsync {
+        view.durable_index
+    } else {
+        view.last_index()
+    };
+    let ends = || {
+        view.progress
+            .iter()
+            .map(|it| (it.id, it.match_index))
+            .chain([(id, own)])
+    };
+    let holders =
+        |index: LogIndex| -> Vec<NodeId> { ends().filter(|(_, end)| *end >= index).map(|(id, _)| id).collect() };
+    let is_on_majority = |index: &LogIndex| {
+        let holders = holders(*index);
+        Threshold::of(core.config().rules)
+            .count(view.configuration, &|id| holders.contains(&id))
+            .weakest()
+            .is_enough()
+    };
+    let reached = ends()
+        .map(|(_, end)| end)
+        .filter(is_on_majority)
+        .fold(view.commit_index, LogIndex::max);
+    let draft = commit_checks(
+        core,
+        format!("{id} does not commit entry {index} yet."),
+        (index, term),
+        &holders(index),
+    )
+    .refusal(true);
+    Some(
+        match term_at(core, reached)? {
+            _ if reached < index => draft
+                .code(
+                    "commit-count",
+                    &[
+                        ("to", &reached),
+                        ("own_copy", &own),
+                        ("self.commit_index", &view.commit_index),
+                    ],
+                )
+                .switch(Rule::FullMajority),
+            term if term != view.term => own_term_code(draft, core, term).switch(Rule::CommitOwnTermOnly),
+            _ => draft
+                .check(
+                    false,
+                    ["", "A node that has lost its disk does not count yet."],
+                    String::new(),
+                )
+                .code(
+                    "commit-count",
+                    &[("own_copy", &own), ("self.commit_index", &view.commit_index)],
+                ),
+        }
+        .done(),
+    )
+}
+
+fn commit_checks(core: &Core, outcome: String, (index, term): (LogIndex, Term), copies: &[NodeId]) -> Draft {
+    let view = core.view();
+    let (rule, paper) = if term < view.term {
+        (
+            "A majority is not enough for an entry of an earlier term: a node without it could still win and overwrite it. It is committed only with an entry of the leader’s own term.",
+            "§5.4.2, figure 8",
+        )
+    } else {
+        (
+            "An entry of the leader’s term is committed when a majority has confirmed that it is on their disks. Then no node without it can win an election.",
+            "§5.3, §5.4.2",
+        )
+    };
+    Draft::new(core, outcome, rule, paper)
+        .check_majority(
+            core,
+            copies,
+            ["A majority has confirmed it.", "Too few have confirmed it."],
+        )
+        .about(copies.iter().map(|id| (*id, index)))
+        .check(
+            term == view.term,
+            ["It is from the leader’s own term.", "It is from an earlier term."],
+            compared((&term_name(index), term.0), ("currentTerm", view.term.0)),
+        )
+        .about([(view.id, index)])
+}
+
+fn own_term_code(draft: Draft, core: &Core, term: Term) -> Draft {
+    let is_on = core.config().rules.commit_own_term_only;
+    draft.code(
+        "commit-term",
+        &[
+            ("term", &term.0),
+            ("self.hard_state.term", &core.view().term.0),
+            ("self.config.rules.commit_own_term_only", &is_on),
+        ],
+    )
+}
+
+pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleUse> {
+    let (_, Message::AppendEntries(append)) = step.message.as_ref()? else {
+        return None;
+    };
+    let (id, known) = (step.id(), step.before.view().commit_index);
+    let matched = append.prev_log_index.0 + append.entries.len() as u64;
+    let rule = "A follower counts no copies. It takes over the leader’s commit index, as far as their logs are known to be equal.";
+    let draft = Draft::new(
+        &step.before,
+        format!("{id} learns that entry {index} is committed."),
+        rule,
+        "§5.3, figure 2",
+    )
+    .check(
+        append.leader_commit > known,
+        [
+            "The leader has committed more.",
+            "The leader has committed nothing new.",
+        ],
+        compared(("leaderCommit", append.leader_commit.0), ("commitIndex", known.0)),
+    )
+    .about([(id, index)])
+    .code(
+        "append-commit",
+        &[
+            ("leader_commit", &append.leader_commit),
+            ("self.log.last_index()", &step.after.view().last_index()),
+            ("matched", &matched),
+        ],
+    );
+    Some(draft.switch(Rule::CommitBoundedByMatch).done())
+}
+
+pub(super) fn apply(step: &Transition, first: LogIndex, last: LogIndex) -> RuleUse {
+    let (id, committed) = (step.id(), step.after.view().commit_index);
+    let rule = "Each node applies committed entries to its queues, in the order of the log. Equal logs therefore give equal queues.";
+    Draft::new(
+        &step.before,
+        format!("{id} applies its log up to entry {last}."),
+        rule,
+        "§5.3, figure 2",
+    )
+    .check(
+        committed >= last,
+        ["The entry is committed.", "The entry is not committed."],
+        compared(("commitIndex", committed.0), ("lastApplied", first.prev().0)),
+    )
+    .about([(id, last)])
+    .code("apply-entry", &[("first", &first), ("count", &(last.0 - first.0 + 1))])
+    .done()
+}

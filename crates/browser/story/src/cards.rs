@@ -1,0 +1,150 @@
+//! What the page asks the recorder for its cards, and the answers: the rules behind a decision, and the inside of a message.
+
+use node::protocol::{MessageId, MessageSummary};
+use page_protocol::Explanation;
+use raft_core::{Instant, LogIndex, NodeId, Rule};
+use serde::{Deserialize, Serialize};
+
+use crate::Sentence;
+use crate::flights::Flight;
+
+/// A place in the table of the logs.
+pub type LogCell = (NodeId, LogIndex);
+
+/// A request about the shown run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum CardRequest {
+    /// Asks for a [`WhyCard`].
+    Why {
+        /// The question whose causes are wanted. A sentence that only tells an action has none.
+        question: Option<String>,
+        /// The sentence whose rules are wanted. Without one, the rules are those that set the value of the question.
+        sentence: Option<Sentence>,
+    },
+    /// Asks for a [`MessageCard`] at the shown instant.
+    Message(SentMessage),
+}
+
+/// Names a message of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SentMessage {
+    /// Its id, which has the sender.
+    pub id: MessageId,
+    /// The receiver.
+    pub to: NodeId,
+    /// When it was sent.
+    pub sent: Instant,
+    /// Its content in short.
+    pub summary: MessageSummary,
+}
+
+/// The answer to *Why?*.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WhyCard {
+    /// The rules that decided, the most important first.
+    pub rules: Vec<RuleUse>,
+    /// The causes, if the request had a question.
+    pub explanation: Option<Explanation>,
+}
+
+/// A rule of Raft, as one node has applied it in one step.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct RuleUse {
+    /// What the node does, such as `Node 1 gives its vote to Node 5.`
+    pub outcome: String,
+    /// Whether the node refuses or waits. With all rules on, it does so exactly if a check fails.
+    pub is_refusal: bool,
+    /// The rule in plain words.
+    pub rule: String,
+    /// Its place in the paper or the dissertation.
+    pub paper: String,
+    /// Its conditions.
+    pub checks: Vec<Check>,
+    /// The lines of Rust that carry it out.
+    pub code: Vec<Code>,
+    /// The switch that takes it away, if it has one.
+    pub switch: Option<Rule>,
+    /// Whether the node follows all rules. Otherwise it may act against a check.
+    pub has_all_rules: bool,
+}
+
+/// One condition of a rule.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Check {
+    /// Whether it is met.
+    pub holds: bool,
+    /// What the node has found, in words.
+    pub text: String,
+    /// The compared values under the paper's names, such as `term 2 ≥ currentTerm 1`.
+    pub values: String,
+    /// The entries that it is about.
+    pub cells: Vec<LogCell>,
+}
+
+/// Some lines of Rust, and their values in one step.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Code {
+    /// The name of the lines in `www/paper-code.txt`.
+    pub name: String,
+    /// Expressions of these lines, each with its value where it first stands.
+    pub values: Vec<(String, String)>,
+}
+
+/// The inside of a message.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct MessageCard {
+    /// Its place in the paper or the dissertation.
+    pub paper: String,
+    /// Its fields.
+    pub fields: Vec<Field>,
+    /// Whether it has arrived. Then `effects` are those of the run, and otherwise those on a copy of the receiver.
+    pub has_arrived: bool,
+    /// What the receiver does with it.
+    pub effects: Vec<RuleUse>,
+    /// Why it has no effect or will not arrive; empty otherwise.
+    pub remark: String,
+}
+
+/// A field of a message.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Field {
+    /// Its name in the paper, such as `prevLogIndex`.
+    pub name: String,
+    /// Its value.
+    pub value: String,
+    /// What the value means.
+    pub meaning: String,
+    /// The entries that it names.
+    pub cells: Vec<LogCell>,
+    /// The question that explains the value in the sender.
+    pub question: String,
+}
+
+impl SentMessage {
+    /// Returns the paper's name of the call, or of its reply.
+    pub fn name(&self) -> &'static str {
+        use MessageSummary as M;
+        match self.summary {
+            M::RequestVote { .. } => "RequestVote",
+            M::Vote { .. } => "RequestVote reply",
+            M::Heartbeat { .. } | M::Append { .. } => "AppendEntries",
+            M::Matched { .. } | M::Refused { .. } | M::StaleTerm { .. } => "AppendEntries reply",
+            M::Snapshot { .. } => "InstallSnapshot",
+            M::SnapshotReceived { .. } => "InstallSnapshot reply",
+            M::PreVote { .. } => "PreVote",
+            M::PreVoteAnswer { .. } => "PreVote reply",
+            M::TimeoutNow { .. } => "TimeoutNow",
+            M::Rejoin { .. } => "Rejoin",
+            M::RejoinAnswer { .. } => "Rejoin reply",
+        }
+    }
+}
+
+impl From<&Flight> for SentMessage {
+    fn from(flight: &Flight) -> SentMessage {
+        let Flight {
+            id, to, sent, summary, ..
+        } = *flight;
+        SentMessage { id, to, sent, summary }
+    }
+}
