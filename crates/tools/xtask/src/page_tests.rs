@@ -71,6 +71,7 @@ pub const IN_FIREFOX: &[&str] = &[
     "translated::a_translated_page_goes_on_telling_what_is",
     "typed_logs::typed_logs_are_judged_changed_and_sent_as_a_link",
     "why::a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited",
+    "why::an_election_is_stepped_through_in_the_code_and_a_sentence_leads_into_its_message",
 ];
 
 /// The tests that run in WebKitGTK.

@@ -96,7 +96,7 @@ pub(super) fn actions() -> AnyView {
             item(name.to_owned(), move || {
                 let press = act(move || {
                     app().request(Request::AlterMessage(action));
-                    parts::return_to_lesson();
+                    parts::return_to_stage();
                 });
                 view! { <button data-do=name on:click=press>{label}</button> }
             })

@@ -162,14 +162,13 @@ pub(super) fn actions(id: NodeId) -> AnyView {
         let press = act(move || {
             // Without a selection, the card would turn to the next leader.
             app().signals.selected.set(Selection::Node(id));
-            parts::return_to_lesson();
+            parts::return_to_stage();
             (node_act.does)(id);
         });
         view! { <button disabled=flag(move |app| !node_act.can_be_done(app, id)) on:click=press>{text(move |app| (node_act.label)(app, id).to_owned())}</button> }
     };
     let last = move |app: &App| app.shown().node(id).map(Node::last_index).unwrap_or_default();
-    // A lesson can name any action.
-    let is_unfolded = RwSignal::new(app().shows_lesson());
+    let is_unfolded = RwSignal::new(false);
     view! {
         {node_acts::COMMON.iter().map(button).collect_view()}
         <button data-do="more-actions" aria-expanded=text(move |_| current(is_unfolded).to_string()) on:click=act(move || is_unfolded.update(|it| *it = !*it))>"More"</button>

@@ -5,6 +5,7 @@ use story::cards::{Field, LogCell};
 use web_sys::{FocusEvent, PointerEvent};
 
 use crate::control::app::app;
+use crate::control::browser;
 use crate::views::asking::{self, questions};
 use crate::views::common::widgets::{self, Text, act, current, item, list};
 
@@ -28,9 +29,14 @@ pub(super) fn close() {
     asking::return_focus();
 }
 
-/// Closes the card after an action if it covers a lesson, which goes on now.
-pub(super) fn return_to_lesson() {
-    if app().shows_lesson() {
+/// Closes the card after an action if it covers a lesson, or if the ring is out of view, as on a phone.
+pub(super) fn return_to_stage() {
+    let is_ring_away = browser::find(".ring-stage").is_some_and(|ring| ring.get_bounding_client_rect().top() < 0.0);
+    if is_ring_away && app().is_simple() {
+        app().close_card();
+        browser::window().scroll_to_with_x_and_y(0.0, 0.0);
+        browser::focus(".cluster");
+    } else if app().shows_lesson() {
         close();
     }
 }

@@ -20,8 +20,10 @@ use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
 const TAKEN: &str = ".node, .node-term, .node-caption, .node-more, .side-size, .you, .tickets, .you-says";
 /// The buttons in the corners of the panel.
 const CORNERS: &str = ".cluster > button, .cluster > h2 > *, .ring-foot, .add-node";
-/// The gap around a count, as a part of a node's radius. It clears the arc of the timer.
-const GAP: f64 = 0.22;
+/// The gap around a count, as a part of a node's radius. It clears the light around a node, and in a small ring the arc of the timer.
+const GAP: f64 = 0.55;
+const SMALL_GAP: f64 = 0.22;
+const SMALL_RING_PX: f64 = 420.0;
 
 /// A count with its texts.
 #[derive(Clone, PartialEq)]
@@ -29,7 +31,7 @@ struct Shown {
     id: NodeId,
     count: Count,
     words: (String, String),
-    /// The sign of the counted entry in the table of the logs.
+    /// The sign of the counted entry in the table of the logs; for an entry of an earlier term, its index.
     sign: String,
 }
 
@@ -85,7 +87,9 @@ fn shown(screen: &Screen) -> Vec<Shown> {
         .filter_map(|node| {
             let count = count(cluster, node, told.as_ref().map(|it| &it.claim), lanes.as_deref())?;
             let sign = match count.what {
-                Counted::Confirmations(index) => log_table::sign(node, index).unwrap_or_else(|| format!("#{index}")),
+                Counted::Confirmations(index) => log_table::sign(node, index)
+                    .filter(|_| node.entry(index).is_some_and(|entry| entry.term == count.term))
+                    .unwrap_or_else(|| format!("#{index}")),
                 _ => String::new(),
             };
             Some(Shown {
@@ -164,11 +168,11 @@ fn place_all(layer: &Element) -> Option<bool> {
     if let Ok(Some(panel)) = ring.closest(".cluster") {
         room.avoid(&ring, &panel, CORNERS);
     }
-    let radius = node_radius(nodes) * width;
+    let gap = node_radius(nodes) * width * if width < SMALL_RING_PX { SMALL_GAP } else { GAP };
     for element in browser::find_all(layer, ".count") {
         let id: u8 = element.get_attribute("data-count")?.parse().ok()?;
         let (own, size) = (centre(id), element.get_bounding_client_rect());
-        let half = (size.width() / 2.0 + GAP * radius, size.height() / 2.0 + GAP * radius);
+        let half = (size.width() / 2.0 + gap, size.height() / 2.0 + gap);
         let least = (
             space.left() - stage.left() + size.width() / 2.0,
             space.top() - stage.top() + size.height() / 2.0,
