@@ -83,7 +83,7 @@ fn handle_key(event: &KeyboardEvent) -> bool {
     let settings = leptos::prelude::GetUntracked::get_untracked(&app().signals.settings);
     let shows_story = app().shows_story() && browser::find("#gallery:not([hidden])").is_none();
     // After a click on Push, the space bar must pause and not push again. Without the focus, its release presses nothing.
-    let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not( details *)");
+    let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not(details *)");
     if key == " "
         && shows_story
         && let Some(button) = focused.take_if(|element| is_clicked(element))

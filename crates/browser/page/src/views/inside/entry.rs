@@ -1,4 +1,4 @@
-//! The card of an entry: who has it, who has confirmed it, and why it is committed or not.
+//! The card of an entry: the nodes that have stored it, the nodes that have confirmed it, and the state of its commit.
 
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId};

@@ -8,7 +8,6 @@ use crate::control::app::{App, app};
 use crate::state::inside::selection::{Selection, SideTab};
 use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{act, flag, item, panel_list, text};
-
 use crate::views::inside::instant::{grabbed, held_operations, name_of_grabbed};
 use crate::views::ring::node_acts::{self, NodeAct};
 use crate::views::stage::next_step::NextStep;

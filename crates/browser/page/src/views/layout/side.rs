@@ -11,7 +11,6 @@ use crate::control::layout::Layout;
 use crate::state::inside::selection::SideTab;
 use crate::views::asking;
 use crate::views::common::widgets::{self, Flag, act, flag, text};
-
 use crate::views::queue::console::Console;
 use crate::views::rules::paper::Paper;
 use crate::views::stage::next_step::NextStep;

@@ -119,7 +119,7 @@ fn sentence(place: Place, told: &Sentence) -> Item {
             }
             .to_owned()
         });
-        // The message can leave after the sentence is told.
+        // A node can send the message after the page shows the sentence, so the search repeats until it finds one.
         let message = Memo::new_with_compare(
             move |known: Option<&Option<Flight>>| {
                 known.copied().flatten().or_else(|| {
