@@ -1,4 +1,4 @@
-// The first code of the page. It sets the theme, the layout and the sizes of the panels before the first frame, and then starts the
+// The first code of the page. It sets the theme, the unfolded parts and the sizes of the panels before the first frame, and then starts the
 // page.
 //
 // If the page cannot start, this file says why, without help from the code that did not start. The document itself
@@ -43,15 +43,18 @@ try {
 }
 
 let storedLanguage;
-let storedLayout;
+let storedPreset;
+let storedParts;
 try {
   const stored = (key) => localStorage.getItem(`${siteName(firstFolder)}-${key}`);
   storedLanguage = stored("lang");
-  storedLayout = stored("view");
+  // Earlier releases stored one of two layouts.
+  storedPreset = stored("view");
+  storedParts = stored("unfolded");
   const theme = new URLSearchParams(location.search).get("theme") || stored("theme");
   if (theme === "dark" || theme === "light") document.documentElement.dataset.theme = theme;
   // The sizes that a person has chosen: see `views/layout/splitter.rs`.
-  for (const size of ["left", "top", "side"]) {
+  for (const size of ["queue", "top", "side"]) {
     const px = parseFloat(stored(size));
     if (px > 0) document.documentElement.style.setProperty(`--${size}-px`, `${px}px`);
   }
@@ -59,12 +62,15 @@ try {
   // Without storage, the page uses the system's theme and the original sizes.
 }
 
-// The layout: see `control/layout.rs`. A shared instant and a single panel are meant for the workbench, and an episode for the stage.
+// See `control/layout.rs`. A shared instant and a single panel open unfolded, and an episode folded.
 const query = new URLSearchParams(location.search);
 const link = /^#(?:%20)*(run|episode|what-if)(=|%3D)/.exec(location.hash)?.[1];
 if (link) document.documentElement.dataset.link = link;
-document.documentElement.dataset.view = [query.get("view"), (link === "run" || query.has("embed")) && "workbench", link && "simple", storedLayout, "simple"]
+const isPanel = query.has("embed") && query.get("embed") !== "lesson";
+const preset = [query.get("view"), (link === "run" || isPanel) && "workbench", (link || query.has("embed")) && "simple", storedParts === null && storedPreset]
   .find((name) => name === "simple" || name === "workbench");
+document.documentElement.dataset.view = preset ?? "simple";
+document.documentElement.dataset.unfolded = { simple: "", workbench: "queue logs timeline tools" }[preset] ?? storedParts ?? "";
 
 // The first wish that the site can meet decides the language: see `control/language.rs`.
 document.documentElement.lang = [query.get("lang"), storedLanguage, ...navigator.languages, "en"]

@@ -1,4 +1,4 @@
-//! Chooses the layout in which a test opens the page: the workbench, unless the test says otherwise.
+//! Chooses how a test opens the page: unfolded and at full speed, unless the test says otherwise.
 
 use std::cell::Cell;
 

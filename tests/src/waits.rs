@@ -20,6 +20,13 @@ impl Page {
         });
     }
 
+    /// Waits until the tooltip of the headline, which counts the running nodes, has a text.
+    #[track_caller]
+    pub fn counts_within(&self, seconds_max: f64, text: &str) {
+        let has = format!("return document.querySelector('.top .headline').title.includes({text:?})");
+        wait_until(seconds_max, text, || self.eval(&has) == true);
+    }
+
     /// Waits until the page shows a branch, and returns the shown instant.
     #[track_caller]
     pub fn branch_within(&self, seconds_max: f64) -> Value {

@@ -193,7 +193,9 @@ fn response_times_are_in_the_time_of_the_cluster(page: &Page) {
         "{median_ms} ms, and one alone took {virtual_ms} ms"
     );
     // The queue of the load is not among a person's own.
-    assert!(page.text(".queues").contains("Load's queue"));
+    page.click(".all-queues summary");
+    page.shows_within(5.0, ".queues", "Load's queue");
+    toggle_load_panel(page);
     page.click_text(".op-buttons button", "push");
     assert_eq!(command_line(page), "push 1 42");
 }

@@ -31,17 +31,17 @@ fn words_and_marks_explain_themselves_on_hover_tap_and_focus() {
         page.shows_within(20.0, ".word-list", "changes nothing");
         page.click_text("#help-dialog button", "Close");
 
-        point(page, "mouse", &["pointermove"], ".logs-view canvas", (120, 30));
+        point(page, "mouse", &["pointermove"], ".entries .no-op", (8, 8));
         page.shows_within(20.0, POPOVER, "changes nothing");
-        point(page, "mouse", &["pointermove"], ".timeline-view canvas", (1_000, -55));
+        point(page, "mouse", &["pointermove"], ".timeline-view canvas", (800, -55));
         page.shows_within(20.0, POPOVER, "I am still here");
         let covers_card = page.eval(
             "const box = (selector) => document.querySelector(selector).getBoundingClientRect();
-             return box('#word-popover').right > box('.panel.side').left",
+             return box('#word-popover').right > box('.side').left",
         );
         assert_eq!(covers_card, false);
-        point(page, "touch", &["pointerdown", "pointerup"], ".cluster h2", (25, 16));
-        page.shows_within(20.0, POPOVER, "Several computers");
+        point(page, "touch", &["pointerdown", "pointerup"], ".log-key span", (25, 8));
+        page.shows_within(20.0, POPOVER, "no crash can undo");
         page.press(ESCAPE);
         assert_eq!(page.text(POPOVER), "");
 

@@ -71,11 +71,11 @@ fn a_wiped_node_is_a_learner_until_it_has_caught_up_also_after_a_reload() {
             page.restart(2);
             page.restart(3);
             becomes(page, 2, "learner");
-            says(page, ".status", "1 of 3 run with their data");
+            page.counts_within(30.0, "1 of 3 run with their data");
         }
         page.restart(1);
         assert_eq!(page.pop_all(1), [99]);
-        says(page, ".status", "available: 3 of 3 run");
+        page.counts_within(30.0, "available: 3 of 3 run");
         recorder_is_there(page);
         let reasons = "const entries = Array.from({ length: (await ftqueue.status()).commit_index }, (_, at) => at + 1), all = [];
             for (const index of entries) all.push(await ftqueue.why(`entry ${index} on node 1`));

@@ -95,9 +95,9 @@ fn contrast_of_a_link(page: &Page) -> f64 {
 /// Asserts that the texts below the nodes touch neither each other nor the line below the ring.
 #[track_caller]
 fn labels_are_apart(page: &Page) {
-    is_whole(page, ".node-text");
+    is_whole(page, ".node-term");
     let touching = page.eval(
-        "const boxes = [...document.querySelectorAll('.node-text, .ring-foot')].map((e) => e.getBoundingClientRect());
+        "const boxes = [...document.querySelectorAll('.node-term, .ring-foot')].map((e) => e.getBoundingClientRect());
          return boxes.filter((a) => boxes.some((b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)).length;",
     );
     assert_eq!(touching, 0);
@@ -112,7 +112,7 @@ fn a_large_minimum_font_cuts_nothing() {
         page.click("[aria-controls=inside]");
         page.shows_within(20.0, "#inside", "Select an entry");
         assert_eq!(page.eval("return getComputedStyle(document.body).fontSize"), "18px");
-        is_whole(page, ".status, .mode, #inside .card-head, #inside .card-actions");
+        is_whole(page, ".headline, .mode, #inside .card-head, #inside .card-actions");
         labels_are_apart(page);
     });
 }
@@ -159,30 +159,23 @@ pub(crate) fn a_low_window_shows_all_lanes_and_the_wheel_scrolls(page: &Page) {
 }
 
 #[test]
-fn a_phone_shows_whole_texts_and_its_small_ring_takes_taps() {
+fn a_phone_shows_whole_texts() {
     drive("?nodes=1&speed=10", |page| {
         page.resize(380, 800);
-        is_whole(page, ".cluster h2 > span");
+        is_whole(page, ".tools > button");
         page.become_phone();
         page.leader_within(20.0);
-        is_whole(page, ".cluster h2 > span");
-        page.shows_within(5.0, ".sheet", "Push an item");
+        is_whole(page, ".tools > button");
         page.click("#files summary");
         page.click("[data-do=share-more]");
         is_whole(page, "#files button");
         page.click("#files summary");
-        page.click_text(".places button", "Logs");
-        page.click(".cluster");
-        wait_until(5.0, "the large ring", || {
-            page.text(".places [aria-current=true]") == "Cluster"
-        });
-        assert_eq!(page.status().up().count(), 1, "the tap crashes no node");
         wait_until(30.0, "a time with two digits", || now_us(page) > 11_000_000);
         page.value_of("create_queue 7");
         look(page, 10_500_000);
         page.shows_within(5.0, ".mode", "Past");
+        page.eval("document.querySelector('.mode').scrollIntoView()");
         is_whole(page, ".mode");
-        page.click_text(".places button", "Time");
         choices_are_whole(page);
         let lines = page.eval(
             "const range = new Range();
@@ -209,12 +202,9 @@ fn german_texts_nine_logs_the_legend_and_a_zoomed_lesson_fit() {
         says(page, ".lesson", "1 von 4");
         is_whole(page, ".node, .lesson-foot");
         page.resize(1024, 768);
-        is_whole(
-            page,
-            ".mode > button, .verdict, .cluster h2 > button, .cluster h2 summary",
-        );
+        is_whole(page, ".mode > button, .verdict, .tools > button, .tools summary");
         assert!(
-            gap_px(page, ".top", ".cluster h2 summary") >= 2.0,
+            gap_px(page, ".top", ".tools summary") >= 2.0,
             "the menu of links has one line"
         );
 
@@ -222,7 +212,7 @@ fn german_texts_nine_logs_the_legend_and_a_zoomed_lesson_fit() {
         page.click(".lesson .close");
         says(page, ".mode", "Live");
         wait_until(10.0, "nine rows without scrolling", || {
-            let fits = "const logs = document.querySelector('.logs-view');
+            let fits = "const logs = document.querySelector('.log-rows');
                         return logs.scrollHeight > 150 && logs.scrollHeight <= logs.clientHeight";
             page.eval(fits) == true
         });

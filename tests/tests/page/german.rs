@@ -37,7 +37,7 @@ fn a_visit_in_german_meets_no_english_text() {
 
         page.crash(first);
         let leader = page.other_leader_within(20.0, first);
-        shows(page, "header", "2 von 3 laufen");
+        shows(page, "header", "2 von 3 Knoten");
         page.click_named(&format!("Karte von Knoten {leader}"));
         shows(page, ".side", "stimmte für sich selbst");
 

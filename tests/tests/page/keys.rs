@@ -11,7 +11,7 @@ const ESCAPE: &str = "\u{e00c}";
 
 /// Moves the focus to the panel *Cluster*.
 fn in_cluster(page: &Page) {
-    page.click(".cluster h2 > span");
+    page.click(".ring-foot > span");
 }
 
 /// Presses a key where the focus is. `fields` are the fields of its event, so it can come from the keyboard of any

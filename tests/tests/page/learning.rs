@@ -92,7 +92,6 @@ fn a_lesson_by_keyboard_alone() {
         let has_fetched =
             "return performance.getEntriesByType('resource').some(({ name }) => name.endsWith('lessons.json'))";
         assert_eq!(page.eval(has_fetched), false);
-        page.find(".first-visit");
         press_on(page, ".top .learn", ENTER);
         path_is_whole(page);
         assert_eq!(page.eval(has_fetched), true);
@@ -107,7 +106,7 @@ fn a_lesson_by_keyboard_alone() {
         reads(page, "Which node will take over?");
         press_on(page, ".answers button:nth-of-type(2)", ENTER);
         reads(page, "The run says otherwise. Node 2 would have needed");
-        says(page, ".status", &page.text(".answers .right"));
+        says(page, ".headline", &page.text(".answers .right"));
 
         page.press(RIGHT);
         reads(page, "3 of 5");
@@ -116,10 +115,6 @@ fn a_lesson_by_keyboard_alone() {
 
         page.reload();
         reads(page, "Right.");
-        assert_eq!(
-            page.eval("return document.querySelector('.first-visit') === null"),
-            true
-        );
         page.press(LEFT);
         reads(page, "Node 2 would have needed");
         page.press(RIGHT);
@@ -154,7 +149,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
     drive("", |page| {
         page.become_phone();
         recorder_is_there(page);
-        page.tap(".places .learn");
+        page.tap(".top .learn");
         page.tap(&fold_of("make-it-unavailable"));
         page.tap("[data-lesson=make-it-unavailable]");
         for (actions, node) in [2, 3, 4].into_iter().enumerate() {
@@ -169,11 +164,11 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
             true
         );
         page.tap("[data-do=lesson-undo]");
-        says(page, ".availability", "3 of 5 run");
+        page.counts_within(30.0, "3 of 5 run");
         page.tap("[data-do=best-run]");
-        says(page, ".availability", "unavailable");
+        page.counts_within(30.0, "unavailable");
 
-        page.tap(".places .learn");
+        page.tap(".top .learn");
         says(page, "[data-lesson=make-it-unavailable]", "solved in 3");
         page.tap("[data-lesson=when-the-leader-fails]");
         says(page, ".lesson", "1 of 5");
@@ -184,7 +179,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
         assert_eq!(page.eval("return document.documentElement.scrollWidth"), 380);
 
         // `tests/all/situations.rs` of the crate `page` checks the steps of this situation.
-        page.tap(".places .learn");
+        page.tap(".top .learn");
         page.tap(&fold_of("bug-etcd-stale-leader"));
         page.tap("[data-lesson=bug-etcd-stale-leader]");
         says(page, ".lesson", "In 2014");
@@ -247,7 +242,7 @@ fn a_situation_goes_on_in_workers_with_its_roles_cuts_and_rules() {
         });
         // A node that starts from its disk, and reaches nobody, could never lead.
         wait_until(30.0, "two leaders", || page.names(".node.leader").len() == 2);
-        says(page, ".top", "ablated");
+        says(page, ".top", "rule off");
         says(page, ".mode", "Live");
     });
 }

@@ -63,7 +63,7 @@ fn three_become_five_and_three_again_under_load_with_a_crash() {
         assert_eq!(page.eval("return await added"), json!([4, 5]));
         page.restart(crashed);
         has_voters(page, &[1, 2, 3, 4, 5]);
-        says(page, ".status", "5 of 5 run, 3 needed");
+        page.counts_within(30.0, "5 of 5 run, 3 needed");
 
         let leader = page.leader_within(20.0);
         let removed = [leader, leader % 5 + 1];
@@ -72,7 +72,7 @@ fn three_become_five_and_three_again_under_load_with_a_crash() {
         }
         has_voters(page, &(1..=5).filter(|id| !removed.contains(id)).collect::<Vec<_>>());
         becomes(page, leader, "removed");
-        says(page, ".status", "3 of 3 run, 2 needed");
+        page.counts_within(30.0, "3 of 3 run, 2 needed");
         answers_go_on(page);
         end_clients(page);
         is_judged_safe(page);

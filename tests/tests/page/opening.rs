@@ -93,7 +93,7 @@ fn is_shown(page: &Page, nodes: usize, own: usize) {
     assert_eq!(shown["nodes"].as_array().unwrap().len(), nodes);
     wait_until(5.0, "the ring of the run", || shows(page) == of(nodes));
     let up = format!("{nodes} of {nodes}");
-    page.shows_within(5.0, "header", &up);
+    page.counts_within(5.0, &up);
     // Compares it with the live run.
     presses(page, "compare 0");
     if nodes != own {

@@ -4,16 +4,16 @@ use serde_json::Value;
 use tests::{Page, Site, drive, wait_until};
 
 use crate::opening::recorder_is_there;
+use crate::simple_layout::EVERYTHING;
 use crate::time::{back_to_now, look, now_us, presses};
 
-/// Returns every panel with its place and size. The place of the warning that the computer is busy is left out, because
-/// it is usually empty.
+/// Returns every panel with its place and size. Of the top line, it has the buttons.
 fn sizes(page: &Page) -> Value {
     page.eval(
-        "return [...document.querySelectorAll('main > *, section[aria-label], .top > :not(.circumstances)')].filter((e) => e.offsetParent).map((e) => {
+        "return [...document.querySelectorAll('main > *, section[aria-label], .top > :is(button, details)')].filter((e) => e.offsetParent).map((e) => {
            const { x, y, width, height } = e.getBoundingClientRect();
            return `${e.getAttribute('aria-label') ?? e.className}: ${[x, y, width, height].map(Math.round)}`;
-         }).filter((text) => !text.startsWith('Console') && !text.startsWith('Inside'))",
+         }).filter((text) => !text.startsWith('Inside'))",
     )
 }
 
@@ -33,7 +33,7 @@ fn no_panel_moves_whatever_happens() {
             for id in 1..=3 {
                 page.crash(id);
             }
-            page.shows_within(10.0, ".status", "unavailable");
+            page.counts_within(10.0, "unavailable");
             same("with three nodes down");
             for id in 1..=3 {
                 page.restart(id);
@@ -48,9 +48,10 @@ fn no_panel_moves_whatever_happens() {
             same("in a branch");
             presses(page, "show 0");
             back_to_now(page);
-            page.click_text("[role=tab]", "Console");
+            page.click_text("[role=tab]", "Story");
             page.click_text("summary", "Load");
             page.click_text("button", "Start load");
+            page.eval("document.querySelector('.load').open = false");
             wait_until(20.0, "logs that are longer than their panel", || {
                 page.status().commit_index > 60
             });
@@ -90,11 +91,11 @@ fn nothing_jumps_while_the_page_opens(page: &Page) {
 /// A browser may paint at any point while it reads the document. On a busy machine, Chromium sometimes does.
 fn a_part_of_the_document_shows_nothing_that_will_move(page: &Page) {
     let without_views = Site::without("only-the-frame", "start.js");
-    for (width, height, layout) in [(380, 800, "workbench"), (1440, 900, "workbench"), (380, 800, "simple")] {
+    for (width, height, layout) in [(380, 800, EVERYTHING), (1440, 900, EVERYTHING), (380, 800, "")] {
         page.resize(width, height);
         page.load(&without_views.address());
         let moved = page.eval(&format!(
-            "document.documentElement.dataset.view = '{layout}';
+            "document.documentElement.dataset.unfolded = '{layout}';
              const elements = [...document.body.querySelectorAll('*')];
              const place = (element) => element.getBoundingClientRect().x + ', ' + element.getBoundingClientRect().y;
              const isSeen = (element) => element.checkVisibility({{ visibilityProperty: true }});

@@ -1,6 +1,6 @@
 //! The tab with the rules of the paper, and the card's account of an election.
 
-use tests::{Page, drive, eventually, wait_until};
+use tests::{Page, drive, eventually};
 
 use crate::time::past;
 
@@ -12,7 +12,6 @@ const LEFT: &str = "\u{e012}";
 fn the_paper_leads_to_instants_and_to_the_code() {
     drive("?nodes=3", |page| {
         lines_of_the_paper_light_up_and_lead_to_their_instants(page);
-        a_dialog_whose_panel_a_narrow_window_hides_does_not_block_the_page(page);
     });
 }
 
@@ -62,20 +61,4 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants(page: &Page) {
     says(".paper-stepper", "Not used in this run. Try this:Crash a follower");
     page.type_into("[aria-controls=paper]", LEFT);
     says("[role=tab][aria-selected=true]", "Inside");
-}
-
-/// On a narrow screen, the panel with the paper is behind a tab.
-fn a_dialog_whose_panel_a_narrow_window_hides_does_not_block_the_page(page: &Page) {
-    page.leader_within(20.0);
-    page.click("[aria-controls=paper]");
-    let has = |selector: &str| page.eval(&format!("return !!document.querySelector({selector:?})")) == true;
-    wait_until(30.0, "the lines", || has("[data-line=candidate-win]"));
-    // An earlier step may have scrolled the line under the heading of its section.
-    page.eval("document.querySelector('[data-line=candidate-win]').scrollIntoView({ block: 'center' })");
-    page.click("[data-line=candidate-win]");
-    wait_until(30.0, "the code", || has("[data-do=show-code]:enabled"));
-    page.click("[data-do=show-code]");
-    wait_until(5.0, "the dialog", || has("#code-dialog[open]"));
-    page.resize(380, 700);
-    wait_until(5.0, "no open dialog", || !has("dialog[open]"));
 }

@@ -80,10 +80,6 @@ fn of_all_that_is_shown() {
             let take = |mode: &str| {
                 for (width, height) in SIZES {
                     page.resize(width, height);
-                    // A narrow window shows one panel at a time: here the ring, or the timeline for the past.
-                    if width < 900 {
-                        page.click_text(".places button", if mode == "live" { "Cluster" } else { "Time" });
-                    }
                     // After a change of the size, everything is drawn within a few frames.
                     page.eval("for (let i = 0; i < 8; i++) await new Promise(requestAnimationFrame)");
                     page.picture(&folder.join(format!("{mode}-{theme}-{width}.png")));

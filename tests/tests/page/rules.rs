@@ -39,8 +39,8 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
         page.click("[data-do=rules]");
         page.click(".rules-list [name=wait_for_fsync]");
         page.click("[data-do=apply-rules]");
-        says(".runs", "ablated");
-        assert_eq!(page.text(".top > .ablated"), "ablated");
+        says(".runs", "rule off");
+        assert_eq!(page.text(".top > .ablated"), "rule off");
         page.resize(1440, 900);
         covers_no_control(page, ".top > .ablated");
 
@@ -58,13 +58,13 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
         page.click("[data-do=rules]");
         page.click(".rules-list [name=full_majority]");
         page.click("[data-do=apply-rules]");
-        says(".availability", "1 needed");
+        page.counts_within(30.0, "1 needed");
         let halved = now_us(page) + 200_000;
         wait_until(10.0, "a later instant", || now_us(page) > halved);
         look(page, 1_000);
-        says(".availability", "2 needed");
+        page.counts_within(30.0, "2 needed");
         look(page, halved);
-        says(".availability", "1 needed");
+        page.counts_within(30.0, "1 needed");
     });
 }
 
@@ -79,7 +79,7 @@ fn the_page_names_and_shows_the_first_step_that_breaks_a_rule() {
         });
         page.click(".rules-list [name=pre_vote_keeps_term]");
         page.click("[data-do=apply-rules]");
-        says(page, ".runs", "ablated");
+        says(page, ".runs", "rule off");
         page.crash(leader);
         says(page, ".missing-rule", "breaks the rule “keep the term in a pre-vote”");
         says(page, ".verdicts", "safe");

@@ -1,4 +1,4 @@
-//! The simple layout: what its first screen has, when it is shown, and that it fits every window.
+//! The folded page: what its first screen has, when it is shown, and that it fits every window.
 
 use serde_json::Value;
 use tests::{Page, as_first_visitor, drive, eventually, wait_until};
@@ -28,8 +28,11 @@ const VISIBLE: &str = "
     }
     const controls = [...document.querySelectorAll('button, input, select, textarea, summary, a[href], [role=slider], [tabindex=\"0\"]')].filter(isSeen);";
 
-pub(crate) fn layout(page: &Page) -> Value {
-    page.eval("return document.documentElement.dataset.view")
+/// The unfolded parts of the workbench.
+pub(crate) const EVERYTHING: &str = "queue logs timeline tools";
+
+fn layout(page: &Page) -> Value {
+    page.eval("return document.documentElement.dataset.unfolded")
 }
 
 /// Waits until the first screen is whole.
@@ -73,15 +76,15 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
         drive("", |page| {
             page.resize(1440, 900);
             first_screen(page);
-            assert_eq!(layout(page), "simple");
+            assert_eq!(layout(page), "");
             // The canvases add the numbers of five lanes, and "now".
             let counts = page.eval(&format!(
                 "{VISIBLE}
                  const words = [...texts.map((it) => it.text), ...controls.map((it) => it.placeholder ?? '')].join(' ').trim().split(/\\s+/);
                  return [controls.map((it) => it.ariaLabel ?? it.innerText), words.length + 6, controls.filter((it) => it.matches('.next')).map((it) => it.innerText)];"
             ));
-            assert!(counts[0].as_array().unwrap().len() <= 22, "{}", counts[0]);
-            assert!(counts[1].as_u64().unwrap() <= 80, "{} words", counts[1]);
+            assert!(counts[0].as_array().unwrap().len() <= 25, "{}", counts[0]);
+            assert!(counts[1].as_u64().unwrap() <= 85, "{} words", counts[1]);
             assert_eq!(counts[2], serde_json::json!(["Push 42"]));
             assert_eq!(flaws(page), [""; 0]);
             for (name, role) in [
@@ -98,7 +101,7 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
             // The page has created nothing by itself.
             assert_eq!(page.value_of("create_queue 7"), 1);
 
-            // Both layouts show the same instant.
+            // Unfolding keeps the instant.
             page.click(".episode [data-at]");
             let instant = || page.eval("return (await ftqueue.past())?.at_us");
             let shown = eventually(20.0, "the instant of the sentence", || instant().as_u64());
@@ -107,11 +110,11 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
             assert_eq!(instant(), shown);
 
             page.reload();
-            assert_eq!(layout(page), "workbench");
+            assert_eq!(layout(page), EVERYTHING);
             page.go("?view=simple");
-            assert_eq!(layout(page), "simple");
+            assert_eq!(layout(page), "");
             page.go("");
-            assert_eq!(layout(page), "workbench");
+            assert_eq!(layout(page), EVERYTHING);
             page.click("[data-do=layout]");
 
             // A link and a single panel show the workbench, but do not change the choice.
@@ -120,14 +123,56 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
                 page.eval("return location.hash || null").as_str().map(str::to_owned)
             });
             for (query, expected) in [
-                ("?embed=logs", "workbench"),
-                (&link, "workbench"),
-                ("?nodes=3#open=saved-run", "simple"),
-                ("?nodes=1", "simple"),
+                ("?embed=logs", EVERYTHING),
+                (&link, EVERYTHING),
+                ("?nodes=3#open=saved-run", ""),
+                ("?nodes=1", ""),
             ] {
                 page.go(query);
                 assert_eq!(layout(page), expected, "{query}");
             }
+        });
+    });
+}
+
+#[test]
+fn each_panel_unfolds_by_itself_and_a_long_log_can_be_read_to_its_beginning() {
+    as_first_visitor(|| {
+        drive("?speed=1", |page| {
+            first_screen(page);
+            page.value_of("create_queue 7");
+            page.eval("for (let item = 101; item <= 120; item++) await ftqueue.submit(`push 1 ${item}`)");
+            page.resize(390, 844);
+            says(page, ".log-rows", "120");
+            crate::fitting::is_whole(page, ".node, .sentence, [data-do=push], .log-rows b");
+            page.resize(1440, 900);
+
+            page.click(".entries .earlier");
+            says(page, ".log-row.terms", "match");
+            assert_eq!(layout(page), "logs");
+            page.type_into(".log-slider input", char::from(thirtyfour::Key::Home).to_string());
+            says(page, ".log-rows", "create 7");
+            page.click(".log-slider button");
+            says(page, ".log-rows .entries", "120");
+            says(
+                page,
+                ".log-rows .log-row:not(.leads) .progress",
+                &(page.status().commit_index + 1).to_string(),
+            );
+
+            page.click(".queue-box .more");
+            says(page, ".queues", "110");
+            page.click("[data-fold=timeline]");
+            says(page, ".verdicts", "safe");
+            page.find("[data-do=layout][aria-pressed=true]");
+            page.click("[data-fold=queue]");
+            page.reload();
+            assert_eq!(layout(page), "logs timeline tools");
+
+            // Earlier releases stored the name of a layout.
+            page.eval("localStorage.removeItem('ftqueue-unfolded'); localStorage['ftqueue-view'] = 'workbench'");
+            page.reload();
+            assert_eq!(layout(page), EVERYTHING);
         });
     });
 }
@@ -206,7 +251,7 @@ impl Walk<'_> {
 
     fn rectangles(page: &Page) -> Value {
         page.eval(
-            "const parts = ['.ring-stage', '.lesson', '[data-do=lesson-next]', '.side', '.timeline'];
+            "const parts = ['.ring-stage', '.lesson', '[data-do=lesson-next]', '.commands', '.log-table', '.timeline'];
              return parts.map((it) => { const box = document.querySelector(it).getBoundingClientRect(); return [it, box.x, box.y + scrollY, box.width, box.height]; });",
         )
     }
@@ -218,12 +263,8 @@ impl Walk<'_> {
         says(page, ".lesson-head", step);
         assert_eq!(flaws(page), [""; 0], "{step}");
         assert_eq!(Walk::rectangles(page), self.rectangles, "{step}");
-        let seen = "return ['.sentence', '.log-table', '.episodes', '.story', '.middle'].map((it) => document.querySelector(it).checkVisibility())";
-        assert_eq!(
-            page.eval(seen),
-            serde_json::json!([true, true, true, false, false]),
-            "{step}"
-        );
+        let seen = "return ['.sentence', '.log-table', '.episodes', '.story'].map((it) => document.querySelector(it).checkVisibility())";
+        assert_eq!(page.eval(seen), serde_json::json!([true, true, true, false]), "{step}");
         let sizes = format!(
             "{VISIBLE} return texts.filter((it) => it.element.closest('.lesson-body') && parseFloat(getComputedStyle(it.element).fontSize) < 16).map((it) => it.text)"
         );
@@ -248,7 +289,7 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
     drive("?view=simple&learn=five-copies", |page| {
         page.resize(1440, 900);
         let walk = Walk::begin(page, "Five copies");
-        says(page, ".sentence", "The new queue exists");
+        says(page, ".sentence", "Five computers");
         walk.press("Next");
         says(page, ".lesson-body", "Which node notes it first?");
         says(page, ".sentence", "What do you predict?");
@@ -295,12 +336,16 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         page.resize(1366, 650);
         page.go("?view=simple&learn=when-the-leader-fails");
         let walk = Walk::begin(page, "When the leader fails");
-        // Next takes over from the replay of a step.
-        says(page, ".sentence", "42 joins the queue");
+        // The text waits while the story tells its step.
         walk.stands();
         page.click("[data-do=pace] [value=on]");
         page.click("[data-do=slow-pause]");
         page.find("[data-do=slow-skip]:not([hidden])");
+        assert_eq!(
+            page.eval("return document.querySelector('.lesson .caption').checkVisibility()"),
+            false
+        );
+        walk.press("Show the text");
         walk.press("Next");
         says(page, ".lesson-body", "Which node");
         page.click("[data-do=pace] [value=off]");

@@ -38,7 +38,8 @@ fn more_queues_than_the_first_limit_are_shown_and_judged() {
         fill(page, FIRST_QUEUES_MAX + 100, 0);
         let last = page.value_of(&format!("get_qid {}", FIRST_QUEUES_MAX + 100));
         assert!(page.submit(&format!("push {last} 42")).ok);
-        crate::learning::says(page, ".q:has(.items i)", &format!("id {last}"));
+        page.click(".all-queues summary");
+        crate::learning::says(page, ".q:has(.queue-items i)", &format!("id {last}"));
         let leader = page.leader_within(10.0);
         page.crash(leader);
         assert_eq!(page.value_of(&format!("pop {last}")), 42);

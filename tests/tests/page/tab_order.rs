@@ -53,13 +53,12 @@ fn tab_goes_through_every_control_in_the_order_of_reading(page: &Page) {
 
 /// Returns the controls that a finger would miss: lower than 44 pixels, outside the window, or covered by something
 /// else.
-fn missed(page: &Page, place: &str) -> Value {
+fn missed(page: &Page) -> Value {
     page.eval(&format!(
         "{CONTROLS}
          const missed = [];
          for (const element of controls) {{
            if (element.matches('[tabindex]:not(button)')) continue; // This is a scrollable area.
-           if (element.closest('.cluster') && {place:?} !== 'Cluster') continue; // There the ring cannot be touched.
            element.scrollIntoView({{ block: 'nearest', inline: 'nearest' }});
            const {{ left, top, width, height }} = element.getBoundingClientRect();
            const [x, y] = [left + width / 2, top + height / 2];
@@ -78,37 +77,24 @@ fn a_finger_reaches_every_control_of_a_phone(page: &Page) {
     page.leader_within(5.0);
     recorder_is_there(page);
     new_queue(page);
-    page.click_text(".places button", "Console");
     page.click_text("summary", "Load");
-    for place in ["Cluster", "Logs", "Console", "Time"] {
-        page.click_text(".places button", place);
-        assert_eq!(missed(page, place), json!([]), "{place}");
-    }
-    page.click_text(".places button", "Cluster");
+    assert_eq!(missed(page), json!([]));
 }
 
-/// On a phone, the actions on the selection are below the shown panel, because the card has no room there.
+/// On a phone, a card is a sheet below the ring.
 fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
-    page.become_phone();
     page.leader_within(5.0);
-    page.shows_within(5.0, ".sheet", "Push an item");
+    page.eval("scrollTo(0, 0)");
     page.open_card(2);
-    page.click_text(".places button", "Cluster");
-    page.shows_within(5.0, ".sheet", "Node 2, ");
-    page.click_text(".sheet button", "Crash");
+    crate::fitting::is_whole(page, ".node, #inside h3");
+    page.click_text("#inside .card-actions button", "Crash");
     wait_until(5.0, "it is crashed", || page.status().node(2).role == "crashed");
-    page.click_text(".sheet button", "More");
     page.shows_within(5.0, "#inside", "Disk");
     let has_term = |half: &str| page.text(half).lines().any(|line| line == "currentTerm");
     assert!(
         has_term("#inside .durable") && !has_term("#inside .volatile"),
         "a crash keeps the term"
     );
-    page.click_text(".places button", "Time");
-    page.click("[aria-label='Choose nothing']");
-    wait_until(5.0, "nothing is chosen", || {
-        // The suggestion depends on whether that node has led.
-        let sheet = page.text(".sheet");
-        sheet.contains("Start Node 2") || sheet.contains("What if Node 2 misses them?")
-    });
+    page.click("[data-do=close-card]");
+    page.shows_within(5.0, ".story", "You crashed");
 }

@@ -32,13 +32,7 @@ const TRANSLATOR: &str = "
     new MutationObserver(translate).observe(document.documentElement, { childList: true, characterData: true, subtree: true });";
 
 fn header_names(page: &Page, leader: u8) {
-    wait_until(10.0, "the header names the leader", || {
-        let header = page.text("header").to_lowercase();
-        let words: Vec<&str> = header.split_whitespace().collect();
-        words
-            .windows(3)
-            .any(|named| named == ["leader", "node", &leader.to_string()])
-    });
+    page.shows_within(10.0, "header", &format!("Node {leader} leads"));
 }
 
 #[test]
@@ -55,6 +49,7 @@ fn a_translated_page_goes_on_telling_what_is() {
         // Lists that change, the past, and a branch.
         page.value_of("create_queue 7");
         page.value_of("push 1 42");
+        page.click(".all-queues summary");
         page.shows_within(5.0, ".queues", "42");
         page.value_of("pop 1");
         page.shows_within(5.0, ".queues", "empty");

@@ -31,7 +31,7 @@ fn typed_logs_are_judged_changed_and_sent_as_a_link() {
     let mut link = String::new();
     drive("?nodes=3", |page| {
         page.leader_within(10.0);
-        page.click(".logs [data-do=set-up-logs]");
+        page.click("[data-do=set-up-logs]");
         says(page, DIALOG, "Can be elected now: (a), (c), (d)");
         says(page, DIALOG, "up to index 9, are safe");
 
@@ -60,7 +60,7 @@ fn typed_logs_are_judged_changed_and_sent_as_a_link() {
         retype(page, "X: 7");
         says(page, DIALOG, "Can be elected now: X");
         page.reload();
-        page.click(".logs [data-do=set-up-logs]");
+        page.click("[data-do=set-up-logs]");
         says(page, DIALOG, "Can be elected now: X");
     });
 }
@@ -83,7 +83,7 @@ fn an_entry_is_overwritten_in_its_run_and_workers_start_from_the_logs() {
         page.click("[data-do=layout]");
         page.reduce_motion();
 
-        page.click(".logs [data-do=set-up-logs]");
+        page.click("[data-do=set-up-logs]");
         page.click("[data-do=run-logs]");
         shows_run(page, "From the logs");
         presses(page, "go-live");

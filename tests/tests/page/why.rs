@@ -112,7 +112,7 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
             "{sum_ms} of {took_ms}"
         );
 
-        page.click(".queues .items i");
+        page.click(".queue-items i");
         says(page, ".causes", "A client called “push 42”.");
         let refusal = page.try_eval("return await ftqueue.why('the weather')").unwrap_err();
         assert!(refusal.contains("commit index of node 2"), "{refusal}");

@@ -175,7 +175,7 @@ fn the_focus_stays_near_a_button_that_disables_itself(page: &Page) {
         });
         page.press(ENTER.to_string());
     };
-    press(".cluster h2 > button");
+    press(".tools > button");
     wait_until(5.0, "the panel has the focus", || focused(page) == "Cluster");
     look(page, now_us(page));
     page.choose(1, "Crash");
@@ -286,6 +286,7 @@ fn the_panel_of_queues_stays_true_after_restarts() {
             (1..=3).for_each(|id| page.restart(id));
         }
         page.value_of("create_queue 7");
+        page.click(".all-queues summary");
         shows(".queues", "label 7");
         let leader = page.leader_within(20.0);
         (1..=3).for_each(|id| page.crash(id));

@@ -5,8 +5,8 @@
 //!
 //! No node ever waits for the recorder. It works for a few milliseconds and then rests, because the nodes need the processor. So it can fall
 //! behind the nodes; the page then says how far. For the same reason it rests after each picture of the timeline, except when a person has
-//! changed the view: see [`Host::paint`]. While the cluster is idle, it works and paints four times a second. If the page does not show its
-//! timeline, it then works once a second and asks for no frames.
+//! changed the view: see [`Host::paint`]. While the cluster is idle, it works and paints four times a second, and soon only once. If the page
+//! does not show its timeline, it then asks for no frames.
 
 #[cfg(target_arch = "wasm32")]
 mod canvas;
@@ -48,6 +48,8 @@ const GATHER_MS: i32 = 12;
 /// The same while the cluster is idle and the page has sent nothing for [`ALERT_MS`].
 const CALM_GATHER_MS: i32 = 240;
 const ALERT_MS: f64 = 1_000.0;
+/// So long after the page's last message, an idle timeline is painted only once a second. In wall milliseconds.
+const WATCHED_MS: f64 = 3_000.0;
 /// How long it works at once while a person waits for a file or an answer, in wall milliseconds.
 const BUSY_MS: f64 = 40.0;
 /// The shortest rest after a picture of a running cluster, in wall milliseconds.
@@ -306,7 +308,11 @@ impl Host {
         }
         // Inputs that arrive within a moment are replayed together.
         if self.is_calm() {
-            let gather_ms = if self.is_seen() { CALM_GATHER_MS } else { JUDGE_EVERY_MS };
+            let gather_ms = if self.is_seen() && self.wall_ms() - self.heard_ms.get() < WATCHED_MS {
+                CALM_GATHER_MS
+            } else {
+                JUDGE_EVERY_MS
+            };
             self.calm_timer.set(Some(self.after(gather_ms, Host::work_and_rest)));
         } else {
             self.after(GATHER_MS, Host::work_and_rest);

@@ -1,4 +1,4 @@
-//! What the simple timeline draws of a run: the roles of each node over time, and the messages that mattered.
+//! What the folded timeline draws of a run: the roles of each node over time, and the messages that mattered.
 //!
 //! For the live run, the page collects this from the reports of the nodes, so the timeline needs no recorder.
 

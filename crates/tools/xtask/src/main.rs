@@ -262,7 +262,7 @@ struct Test {
     /// Runs only this group; can be given more than once
     #[arg(long, value_enum, value_name = "GROUP")]
     only: Vec<Group>,
-    /// Replaces the picture in docs/learn/guide.md with the one that the tests of the page take
+    /// Replaces the pictures in docs/learn/pictures with those that the tests of the page take
     #[arg(long)]
     keep_screenshot: bool,
 }

@@ -60,6 +60,7 @@ pub const IN_FIREFOX: &[&str] = &[
     "rollback::a_tab_that_closes_in_the_middle_leaves_one_epoch_or_the_other",
     "site::a_sub_path_and_then_no_network",
     "site::without_private_files_the_logs_are_in_memory_and_the_page_says_so",
+    "simple_layout::each_panel_unfolds_by_itself_and_a_long_log_can_be_read_to_its_beginning",
     "slow_motion::a_first_visit_by_keyboard",
     "slow_motion::a_first_visit_by_mouse",
     "slow_motion::a_first_visit_by_touch",
@@ -96,9 +97,9 @@ const INSTALLED_VARIABLE: &str = "FTQUEUE_INSTALLED";
 pub(crate) const SITE_VARIABLE: &str = "FTQUEUE_SITE";
 /// Names the script axe-core, which checks the accessibility of the page.
 const AXE_VARIABLE: &str = "FTQUEUE_AXE";
-/// Names the file for the screenshot of the workbench in `docs/learn/guide.md`.
+/// Names the folder in which the tests take the pictures of the manual.
 const SCREENSHOT_VARIABLE: &str = "FTQUEUE_SCREENSHOT";
-const DOCS_SCREENSHOT: &str = "docs/learn/workbench.png";
+const DOCS_SCREENSHOT: &str = "docs/learn/pictures";
 
 /// Runs the journeys on this site.
 pub(crate) fn journeys(workspace: &Workspace, site: &Path) -> Result<()> {
@@ -158,16 +159,22 @@ pub(crate) fn command(workspace: &Workspace, engine: Engine) -> Result<Command> 
     Ok(command)
 }
 
-/// Copies the latest screenshot of the tests to the place where `docs/learn/guide.md` shows it.
+/// Copies the latest pictures of the tests to the place where the manual shows them.
 pub fn keep_screenshot(workspace: &Workspace) -> Result<()> {
-    let picture = screenshot(workspace);
-    let shown = workspace.root.join(DOCS_SCREENSHOT);
-    std::fs::create_dir_all(shown.parent().unwrap_or(&workspace.root))?;
-    std::fs::copy(&picture, &shown).with_context(|| format!("{} was not made by the tests", picture.display()))?;
-    println!("{DOCS_SCREENSHOT} is the tests' latest picture");
+    let taken = screenshot(workspace);
+    for picture in
+        std::fs::read_dir(&taken).with_context(|| format!("{} was not made by the tests", taken.display()))?
+    {
+        let picture = picture?;
+        std::fs::copy(
+            picture.path(),
+            workspace.root.join(DOCS_SCREENSHOT).join(picture.file_name()),
+        )?;
+    }
+    println!("{DOCS_SCREENSHOT} has the tests' latest pictures");
     Ok(())
 }
 
 fn screenshot(workspace: &Workspace) -> PathBuf {
-    workspace.target.join("site").join("screenshot.png")
+    workspace.target.join("site").join("manual-pictures")
 }

@@ -45,12 +45,13 @@ use web_sys::OffscreenCanvas;
 
 use super::browser::builds;
 use super::browser::{self, Alarm, wall_ms};
-use super::layout::Layout;
+use super::layout::{self, Preset};
 use super::nodes::clients::Clients;
 use super::nodes::cluster_slot::ClusterSlot;
 use super::nodes::fleet::{Fleet, FromWorker};
 use super::nodes::previous_page;
 use super::recorder::RecorderLink;
+use crate::state::folds::{Part, Unfolded};
 use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::notices::Notice;
 use crate::state::panel::Panel;
@@ -118,9 +119,9 @@ pub(crate) struct Signals {
     pub(crate) panel: RwSignal<u64>,
     /// Increases when the story changes.
     pub(crate) story: RwSignal<u64>,
-    /// The layout that is shown.
-    pub(crate) layout: RwSignal<Layout>,
-    /// The controls and marks that the simple layout adds now: see [`crate::state::stage::needs`].
+    /// The parts that are unfolded.
+    pub(crate) unfolded: RwSignal<Unfolded>,
+    /// The controls and marks that a folded page adds now: see [`crate::state::stage::needs`].
     pub(crate) needs: RwSignal<Vec<&'static str>>,
     /// How fast the consequences of a person's actions are shown.
     pub(crate) tempo: RwSignal<Tempo>,
@@ -139,7 +140,7 @@ pub(crate) struct Signals {
     pub(crate) errors_removed: RwSignal<u64>,
     /// What a person has selected.
     pub(crate) selected: RwSignal<Selection>,
-    /// The tab that the panel on the right shows.
+    /// The tab that the panel for reading shows.
     pub(crate) side_tab: RwSignal<SideTab>,
     /// Whether the link that is being opened has a what-if.
     pub(crate) awaits_what_if: RwSignal<bool>,
@@ -202,9 +203,9 @@ impl App {
                 changes: RwSignal::new(0),
                 panel: RwSignal::new(0),
                 story: RwSignal::new(0),
-                layout: RwSignal::new(Layout::of_document()),
+                unfolded: RwSignal::new(layout::unfolded()),
                 needs: RwSignal::new(Vec::new()),
-                tempo: RwSignal::new(Layout::of_document().tempo()),
+                tempo: RwSignal::new(Preset::of_document().tempo()),
                 settings: RwSignal::new(settings),
                 corrected: RwSignal::new(None),
                 stopped: RwSignal::new(false),
@@ -212,7 +213,7 @@ impl App {
                 lines: RwSignal::new(Vec::new()),
                 errors_removed: RwSignal::new(0),
                 selected: RwSignal::new(Selection::Leader),
-                side_tab: RwSignal::new(SideTab::Console),
+                side_tab: RwSignal::new(SideTab::Story),
                 awaits_what_if: RwSignal::new(false),
                 notices: RwSignal::new(Vec::new()),
                 link_to_copy: RwSignal::new(String::new()),
@@ -295,36 +296,46 @@ impl App {
         self.touch();
     }
 
-    /// Reports whether the simple layout is shown.
-    pub(crate) fn is_simple(&self) -> bool {
-        self.signals.layout.get_untracked() == Layout::Simple
+    /// Reports whether a part of the page is unfolded.
+    pub(crate) fn is_unfolded(&self, part: Part) -> bool {
+        self.signals.unfolded.get_untracked().has(part)
     }
 
-    /// Reports whether the page tells the shown run in sentences. The simple layout does, in lessons too.
-    pub(crate) fn shows_story(&self) -> bool {
-        self.is_simple()
-    }
-
-    /// Reports whether the simple layout shows a lesson in place of the list of sentences.
+    /// Reports whether the page shows a lesson in place of the list of sentences.
     pub(crate) fn shows_lesson(&self) -> bool {
-        self.is_simple() && self.signals.needs.read_untracked().contains(&"lesson")
+        self.signals.needs.read_untracked().contains(&"lesson")
     }
 
-    /// Reports whether the page shows *You*. In a lesson it does not, because calls reach all nodes there.
-    pub(crate) fn shows_you(&self) -> bool {
-        self.is_simple() && !self.shows_lesson()
+    /// Reports whether *You* can stand on one side of a cut. In a lesson, calls reach all nodes.
+    pub(crate) fn can_take_sides(&self) -> bool {
+        !self.shows_lesson()
     }
 
-    /// Shows a layout.
-    pub(crate) fn set_layout(&self, layout: Layout) {
-        layout.apply();
-        // The simple layout has a card only for something that a person has opened there.
-        if layout == Layout::Simple && self.signals.side_tab.get_untracked() == SideTab::Inside {
-            self.signals.side_tab.set(SideTab::Console);
+    /// Unfolds these parts, and folds the others.
+    pub(crate) fn set_unfolded(&self, unfolded: Unfolded) {
+        layout::show(unfolded);
+        // Without the tabs, nothing would lead back from this one.
+        if !unfolded.has(Part::Tools) && self.signals.side_tab.get_untracked() == SideTab::Paper {
+            self.signals.side_tab.set(SideTab::Story);
         }
-        self.signals.layout.set(layout);
-        self.signals.tempo.set(layout.tempo());
+        self.signals.unfolded.set(unfolded);
         self.touch();
+    }
+
+    /// Unfolds or folds one part.
+    pub(crate) fn unfold(&self, part: Part, is_unfolded: bool) {
+        self.set_unfolded(self.signals.unfolded.get_untracked().with(part, is_unfolded));
+    }
+
+    /// Shows the page as if it had been opened with a preset.
+    fn apply_preset(&self, preset: Preset) {
+        preset.apply();
+        self.signals.tempo.set(preset.tempo());
+        self.set_unfolded(if preset == Preset::Workbench {
+            Unfolded::ALL
+        } else {
+            Unfolded::default()
+        });
     }
 
     /// Selects something and shows it in the card.
@@ -340,7 +351,7 @@ impl App {
     /// Closes the card of the selection.
     pub(crate) fn close_card(&self) {
         self.clear_selection();
-        self.signals.side_tab.set(SideTab::Console);
+        self.signals.side_tab.set(SideTab::Story);
     }
 
     /// Clears the selection, on the timeline too.

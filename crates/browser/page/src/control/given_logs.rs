@@ -95,7 +95,7 @@ impl GivenLogsEditor {
     }
 
     /// Has the recorder show a run, and calls `then` if it does.
-    pub(crate) fn run(self, wanted: LogsRun, then: fn()) {
+    pub(crate) fn run(self, wanted: LogsRun, then: impl FnOnce() + 'static) {
         let answer = app().ask_recorder(Question::RunLogs(self.text.get_untracked(), wanted));
         browser::spawn(async move {
             match JsFuture::from(answer).await {

@@ -1,6 +1,6 @@
-//! The two layouts of the page: which one is shown, and at which pace.
+//! How the page starts, and what a person has unfolded since.
 //!
-//! `start.js` chooses the layout before the first frame, and writes it to the attribute `data-view` of the root.
+//! `start.js` finds both before the first frame, and writes them to the attributes `data-view` and `data-unfolded` of the root.
 
 use story::Tempo;
 use wasm_bindgen::JsValue;
@@ -8,59 +8,54 @@ use web_sys::Url;
 
 use super::browser;
 use super::browser::site_storage::Store;
+use crate::state::folds::Unfolded;
 
-/// The key under which the browser stores a person's choice, and its name in the address.
+/// The name of the preset in the address.
 const KEY: &str = "view";
 /// Each pace with its stored name. The names `on` and `off` are those of the switch *Slow motion*.
 pub(crate) const TEMPOS: [(Tempo, &str); 3] = [(Tempo::Reading, "on"), (Tempo::Quick, "quick"), (Tempo::Full, "off")];
 
-/// An arrangement of the views.
+/// How an address or a link opens the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Layout {
-    /// One picture, one story and one thing to do.
+pub(crate) enum Preset {
+    /// Folded, at reading pace.
     Simple,
-    /// Every panel and control.
+    /// Unfolded, at full speed.
     Workbench,
 }
 
-impl Layout {
-    /// Returns the layout that the document has.
-    pub(crate) fn of_document() -> Layout {
+impl Preset {
+    /// Returns the one with which the page was opened.
+    pub(crate) fn of_document() -> Preset {
         match root().get_attribute("data-view").as_deref() {
-            Some("simple") => Layout::Simple,
-            _ => Layout::Workbench,
+            Some("workbench") => Preset::Workbench,
+            _ => Preset::Simple,
         }
     }
 
-    /// Reports whether the address asks for this layout.
+    /// Reports whether the address asks for this preset.
     pub(crate) fn is_in_address(self) -> bool {
         let address = browser::window().location().href().and_then(|href| Url::new(&href));
         address.is_ok_and(|address| address.search_params().get(KEY).as_deref() == Some(self.name()))
     }
 
-    /// Gives the document this layout.
+    /// Gives the document this preset.
     pub(crate) fn apply(self) {
         let _ = root().set_attribute("data-view", self.name());
     }
 
-    /// Stores this layout for the next visit. Another one in the address would have priority, so it is removed.
-    pub(crate) fn remember(self) {
-        Store::Local.set(KEY, self.name());
-        let _ = remove_from_address();
-    }
-
-    /// Returns how fast this layout shows the consequences of a person's actions.
+    /// Returns how fast this preset shows the consequences of a person's actions.
     pub(crate) fn tempo(self) -> Tempo {
         let stored = Store::Local.get(&self.slow_motion_key());
         let known = TEMPOS.iter().find(|(_, name)| Some(*name) == stored.as_deref());
         match (known, self) {
             (Some((tempo, _)), _) => *tempo,
-            (None, Layout::Simple) => Tempo::Reading,
-            (None, Layout::Workbench) => Tempo::Full,
+            (None, Preset::Simple) => Tempo::Reading,
+            (None, Preset::Workbench) => Tempo::Full,
         }
     }
 
-    /// Stores the pace that a person wants in this layout.
+    /// Stores the pace that a person wants with this preset.
     pub(crate) fn remember_tempo(self, tempo: Tempo) {
         Store::Local.set(&self.slow_motion_key(), TEMPOS[tempo as usize].1);
     }
@@ -71,10 +66,26 @@ impl Layout {
 
     fn name(self) -> &'static str {
         match self {
-            Layout::Simple => "simple",
-            Layout::Workbench => "workbench",
+            Preset::Simple => "simple",
+            Preset::Workbench => "workbench",
         }
     }
+}
+
+/// Returns the parts that the document has unfolded.
+pub(crate) fn unfolded() -> Unfolded {
+    Unfolded::parse(&root().get_attribute("data-unfolded").unwrap_or_default())
+}
+
+/// Tells the style sheet which parts are unfolded.
+pub(crate) fn show(unfolded: Unfolded) {
+    let _ = root().set_attribute("data-unfolded", &unfolded.to_string());
+}
+
+/// Stores a person's choice for the next visit. A preset in the address would have priority, so it is removed.
+pub(crate) fn remember(unfolded: Unfolded) {
+    Store::Local.set("unfolded", &unfolded.to_string());
+    let _ = remove_from_address();
 }
 
 fn root() -> web_sys::Element {

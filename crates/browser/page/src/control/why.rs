@@ -61,7 +61,7 @@ impl Questions {
             None if app.panel.borrow().verdict.violation.is_some() => Some("verdict".to_owned()),
             None => Some(of_headline(&story::headline(&app.shown()))),
         };
-        self.follows.set(app.shows_story());
+        self.follows.set(true);
         self.came_from.set(None);
         self.request(question.map(|question| completed(&question, &app.shown())), sentence);
     }

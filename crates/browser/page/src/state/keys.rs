@@ -24,7 +24,7 @@ pub struct Press<'a> {
     pub focus: Focus,
     /// Whether Enter and the space bar activate the element that has the focus.
     pub on_control: bool,
-    /// Whether the story of the simple layout is shown. The space bar then pauses from anywhere.
+    /// Whether the story is shown, and not the gallery. The space bar then pauses from anywhere.
     pub shows_story: bool,
     /// Whether keys that type a character are enabled.
     pub single: bool,

@@ -1,6 +1,7 @@
 //! What the page knows, and what a person has chosen. Nothing here needs a browser, so native tests cover all of it.
 
 pub mod figure;
+pub mod folds;
 pub mod given_logs;
 pub mod glossary;
 pub mod inside;

@@ -1,5 +1,6 @@
 //! The stage: its player, its table of logs, its timeline and its client.
 
+pub mod cut_times;
 pub mod folded_axis;
 pub mod halves;
 pub mod live_story;

@@ -15,8 +15,6 @@ use story::flights::Flight;
 use wasm_bindgen::JsCast;
 use web_sys::{DomRect, Element, Event, MouseEvent, PointerEvent};
 
-use super::common::panel_tabs::{self, PanelTab};
-
 use super::common::widgets::{act, flag, pressed, text};
 use crate::control::app::app;
 use crate::control::browser;
@@ -30,7 +28,8 @@ const LONG_PRESS_MS: i32 = 700;
 /// How far the pointer may move during a long press, in pixels.
 const STILL_PX: i32 = 8;
 /// The values for which a click has no other meaning, and so asks.
-const ASKED_BY_CLICK: &str = ".inside [data-why], .res-line, .items i, .queue-items i, .own-queue i, .headline";
+const ASKED_BY_CLICK: &str =
+    ".inside [data-why], .res-line, .progress, .queue-items i:not(.more), .own-queue i, .headline";
 
 /// Returns the question for a place in a picture. It gets the picture's area and the place, in pixels of the window.
 type Picker = Box<dyn Fn(&DomRect, f64, f64) -> Option<String>>;
@@ -65,10 +64,10 @@ pub(super) fn ask_in_picture(selector: &'static str, pick: impl Fn(&DomRect, f64
     PICTURES.with_borrow_mut(|pictures| pictures.push((selector, Box::new(pick))));
 }
 
-/// The control. In the simple layout it appears once there is something to ask about.
+/// The control. It appears once there is something to ask about.
 #[component]
 pub(super) fn WhyButton() -> impl IntoView {
-    let is_early = flag(|app| app.is_simple() && !app.has_person_acted() && !app.shows_past());
+    let is_early = flag(|app| app.is_untouched());
     let toggle = act(|| {
         if questions().follows.get_untracked() {
             questions().close()
@@ -99,7 +98,6 @@ fn ask_about_sentence() {
         app().command(Command::PlayOrPause);
     }
     note_opener();
-    show_side();
     question_views::call(|views| (views.ask_why)(None));
 }
 
@@ -118,7 +116,6 @@ pub(super) fn open_card(selection: Selection) {
         app.request(Request::Grab(message.to, message.id));
     }
     app.select(selection);
-    show_side();
     browser::focus("#inside");
 }
 
@@ -136,13 +133,6 @@ fn visit_message(flight: &Flight) {
     open_card(Selection::Message(flight.into()));
 }
 
-/// Shows the panel of the cards in a narrow workbench. That waits until the click is over, because a click on the ring shows the ring.
-fn show_side() {
-    if browser::find("[data-embed]:not([data-embed=lesson])").is_none() {
-        browser::after(0, || panel_tabs::show(PanelTab::Console));
-    }
-}
-
 fn note_opener() {
     if let Some(element) = browser::document()
         .active_element()
@@ -155,9 +145,6 @@ fn note_opener() {
 /// Gives the focus back to the element from which a person has opened the card.
 pub(super) fn return_focus() {
     let Some(opener) = OPENER.take() else { return };
-    if is_in(&opener, ".cluster") {
-        panel_tabs::show(PanelTab::Cluster);
-    }
     browser::after(0, move || {
         // The ⋯ of a node is visible only while its node has the focus.
         let node = opener
@@ -263,7 +250,7 @@ fn click(event: MouseEvent) {
     let target = target_of(&event).filter(|it| {
         !is_drag
             && is_in(it, ASKED_BY_CLICK)
-            && !is_in(it, ".word, button:not([data-why]), #side-by-side, [data-embed] .middle")
+            && !is_in(it, ".word, button:not([data-why]), #side-by-side, [data-embed=logs]")
     });
     if let Some(question) = target.as_ref().and_then(question_of) {
         swallow(&event);
@@ -285,6 +272,5 @@ fn ask(question: &str, source: Option<&Element>) {
     }
     let question = completed(question, &app.shown());
     note_opener();
-    show_side();
     question_views::call(|views| (views.ask_why)(Some(question)));
 }

@@ -77,11 +77,15 @@ fn run(wanted: LogsRun) {
     if learning().lesson.with_untracked(Option::is_some) {
         app().close_lesson();
     }
-    app().await_run();
-    setup().run(wanted, || {
+    // At full speed, the story would jump to its end.
+    let is_told = app().signals.tempo.get_untracked() != story::Tempo::Full;
+    if is_told {
+        app().await_run();
+    }
+    setup().run(wanted, move || {
         dialog::close(DIALOG);
         log_terms::show(true);
-        if !app().is_simple() && !browser::prefers_reduced_motion() {
+        if !is_told && !browser::prefers_reduced_motion() {
             app().request(Request::PlayChanges);
         }
     });

@@ -1,7 +1,7 @@
 //! The cards: the inside of a node, an entry or a message, and the answer to *Why?*. All have the [`parts`] in common.
 
 mod entry;
-pub(crate) mod instant;
+mod instant;
 mod message;
 mod node;
 mod parts;
@@ -12,12 +12,11 @@ use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId};
 use story::cards::SentMessage;
 use story::flights::Flight;
-use web_sys::KeyboardEvent;
 
 use super::asking::questions;
 use super::common::widgets::{flag, text};
 use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::state::folds::Part;
 use crate::state::inside::selection::{Selection, SideTab};
 use instant::InstantPanel;
 
@@ -46,14 +45,6 @@ pub(crate) fn Inside() -> impl IntoView {
             questions().meant.set(Vec::from_iter(entry));
         }
     });
-    if let Some(card) = browser::find("#inside") {
-        browser::on_before(&card, "keydown", |event: KeyboardEvent| {
-            if event.key() == "Escape" && browser::find("#inside :is(input, select):focus").is_none() {
-                event.prevent_default();
-                parts::close();
-            }
-        });
-    }
     let title = text(|app| match app.signals.selected.get() {
         _ if app.signals.side_tab.get() != SideTab::Inside => String::new(),
         Selection::Leader if compares(app) => "Comparison".to_owned(),
@@ -81,8 +72,8 @@ pub(crate) fn Inside() -> impl IntoView {
             Subject::Nothing | Subject::Cluster => ().into_any(),
         }
     };
-    let is_simple = flag(|app| app.is_simple());
-    let body = view! { <div>{body}</div><div class="of-instant" hidden=is_simple><InstantPanel /></div> };
+    let is_folded = flag(|app| !app.is_unfolded(Part::Timeline));
+    let body = view! { <div>{body}</div><div class="of-instant" hidden=is_folded><InstantPanel /></div> };
     parts::frame("card", title, parts::close, body.into_any(), actions.into_any())
 }
 

@@ -11,12 +11,13 @@ use wasm_bindgen::prelude::*;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
 use super::common::dialog;
-use super::common::panel_tabs::{self, PanelTab};
 use super::{asking, timeline};
 use crate::control::app::app;
 use crate::control::browser;
+use crate::state::folds::Part;
 use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::keys::{Action, Focus, Press, action};
+use crate::state::stage::player::Command;
 
 thread_local! {
     /// Whether the last key that was pressed did something.
@@ -72,7 +73,6 @@ fn handle_key(event: &KeyboardEvent) -> bool {
     }
     // Escape closes a card from anywhere on the stage.
     if key == "Escape"
-        && app().is_simple()
         && focused.as_ref().is_none_or(|it| focus_on(it) != Focus::Text)
         && let Some(close) = browser::find(".answer:not([hidden]) .card-head button")
             .or_else(|| browser::find("#inside:not([hidden]) .card-head button"))
@@ -81,9 +81,9 @@ fn handle_key(event: &KeyboardEvent) -> bool {
         return true;
     }
     let settings = leptos::prelude::GetUntracked::get_untracked(&app().signals.settings);
-    let shows_story = app().shows_story() && browser::find("#gallery:not([hidden])").is_none();
+    let shows_story = browser::find("#gallery:not([hidden])").is_none();
     // After a click on Push, the space bar must pause and not push again. Without the focus, its release presses nothing.
-    let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not(details *)");
+    let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not(details *, .bar *)");
     if key == " "
         && shows_story
         && let Some(button) = focused.take_if(|element| is_clicked(element))
@@ -121,12 +121,15 @@ fn carry_out(action: Action) -> bool {
         Action::Isolate(id) => app.toggle_isolated(id),
         Action::Card(id) => asking::open_card(Selection::Node(id)),
         Action::Neighbour(id, by) => focus_neighbour(id, by),
+        Action::Time if browser::find("[data-unfolded~=timeline] .timeline:focus-within").is_some() => {
+            app.command(Command::RunOrStopClock)
+        }
         Action::Time => app.toggle_time(),
         Action::Step => app.step_time(),
         Action::Faster => change_speed(SPEED_STEP),
         Action::Slower => change_speed(1.0 / SPEED_STEP),
         Action::RealTime => app.set_rate(1.0),
-        Action::CommandLine => show_console(".cmd input"),
+        Action::CommandLine => focus(".cmd input"),
         Action::Load => open_load(),
         Action::Settings => dialog::open(dialog::SETTINGS),
         Action::Theme => click("#theme-button"),
@@ -134,7 +137,7 @@ fn carry_out(action: Action) -> bool {
         Action::Help => dialog::open(dialog::KEYS),
         Action::Timeline(key) => {
             if key == "Escape" {
-                leptos::prelude::Set::set(&app.signals.side_tab, SideTab::Console);
+                leptos::prelude::Set::set(&app.signals.side_tab, SideTab::Story);
             }
             timeline::send_gesture(Gesture::Key(key));
         }
@@ -223,26 +226,13 @@ fn change_speed(factor: f64) {
     app().set_rate(rate * factor);
 }
 
-/// Shows the console and moves the focus to an element there.
-fn show_console(selector: &'static str) {
-    panel_tabs::show(PanelTab::Console);
-    if leptos::prelude::GetUntracked::get_untracked(&asking::questions().is_open) {
-        asking::questions().close();
-        browser::focus(selector);
-    }
-    let tab = app().signals.side_tab;
-    if leptos::prelude::GetUntracked::get_untracked(&tab) == SideTab::Console {
-        return focus(selector);
-    }
-    leptos::prelude::Set::set(&tab, SideTab::Console);
-    browser::focus(selector);
-}
-
 fn open_load() {
     if let Some(details) = browser::find("details.load") {
-        let _ = details.toggle_attribute("open");
-        if details.has_attribute("open") {
-            show_console("details.load input");
+        let opens = !(details.has_attribute("open") && app().is_unfolded(Part::Queue));
+        let _ = details.toggle_attribute_with_force("open", opens);
+        if opens {
+            app().unfold(Part::Queue, true);
+            focus("details.load input");
         }
     }
 }

@@ -6,7 +6,6 @@ pub(crate) mod lazy_views;
 pub(crate) mod notices;
 pub(crate) mod page;
 mod question_mounts;
-pub(crate) mod sheet;
 pub(crate) mod side;
 pub(crate) mod splitter;
 pub(crate) mod translated_document;

@@ -16,7 +16,6 @@ pub(crate) mod inside;
 pub(crate) mod keys;
 pub(crate) mod layout;
 pub(crate) mod learn;
-pub(crate) mod logs;
 pub(crate) mod queue;
 pub(crate) mod ring;
 pub(crate) mod rules;

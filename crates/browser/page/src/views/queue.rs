@@ -1,8 +1,8 @@
 //! The queues, and all ways to submit operations.
 
+mod all_queues;
 pub(crate) mod console;
 pub(crate) mod latencies;
 pub(crate) mod load;
 pub(crate) mod queue_box;
-pub(crate) mod queues;
 mod run_calls;

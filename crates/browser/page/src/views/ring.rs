@@ -32,6 +32,7 @@ use super::common::widgets::{self, act, flag, text};
 use super::glossary::{self, Spot};
 use crate::control::app::{App, app};
 use crate::control::browser;
+use crate::state::folds::Part;
 use crate::state::glossary::words;
 use crate::state::inside::selection::Selection;
 use crate::state::ring::availability::deposed_leader;
@@ -54,8 +55,6 @@ struct NodeLook {
     stretch: String,
     is_removed: bool,
     word: &'static str,
-    sign: String,
-    letter: String,
     term: Term,
     up: bool,
     paused: bool,
@@ -100,18 +99,22 @@ fn node_near(x: f64, y: f64) -> Option<(NodeId, bool)> {
     })
 }
 
-/// The button *Start all* in the head of the panel.
+/// The button *Start all* .
 #[component]
 pub(crate) fn StartAll() -> impl IntoView {
     let all_run = flag(|app| app.shown().members_only().all(Node::runs));
     view! { <button disabled=all_run on:click=act(|| app().start_all())>"Start all"</button> }
 }
 
-/// The line below the ring. It counts the messages in flight, unless there is a change in progress, an outdated
+/// The note beside the ring. It counts the messages in flight, unless there is a change in progress, an outdated
 /// leader or a lagging node. Once the members have changed, it names them.
 #[component]
 pub(crate) fn RingFoot() -> impl IntoView {
     let sentence = |app: &App| {
+        // An idle page renews its texts only when the recorder reports.
+        if app.is_unfolded(Part::Tools) {
+            app.signals.panel.track();
+        }
         if let Some(progress) = app.change_progress() {
             return progress;
         }
@@ -133,18 +136,17 @@ pub(crate) fn RingFoot() -> impl IntoView {
             .unwrap_or_else(|| traffic().to_string())
     };
     view! {
-        <span class=text(|app| {
-            let cluster = app.shown();
-            let class = match deposed_leader(&cluster) {
-                _ if app.change_progress().is_some() => "lags changing",
-                _ if behind(&cluster).is_some() => "lags",
-                Some(_) => "warn",
-                None if have_changed(&cluster) => "lags",
-                None => "",
-            };
-            class.to_owned()
-        })>{text(sentence)}</span>
-        <span class="legend" data-word="message">"● request ○ reply"</span>
+    <span class=text(|app| {
+        let cluster = app.shown();
+        let class = match deposed_leader(&cluster) {
+            _ if app.change_progress().is_some() => "lags changing",
+            _ if behind(&cluster).is_some() => "lags",
+            Some(_) => "warn",
+            None if have_changed(&cluster) => "lags",
+            None => "",
+        };
+        class.to_owned()
+    })>{text(sentence)}</span>
     }
 }
 
@@ -228,27 +230,6 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
         NodeLook { up: true, .. } => "Click to crash it. It loses everything that it has not flushed.".to_owned(),
         _ => "Click to start it from its disk.".to_owned(),
     });
-    let description = seen(if count > LARGE_MAX {
-        |look| {
-            if look.is_removed {
-                look.role
-            } else if look.paused {
-                "paused · "
-            } else {
-                ""
-            }
-            .to_owned()
-        }
-    } else {
-        |look| {
-            if look.is_removed {
-                return look.role.to_owned();
-            }
-            let star = if look.role == "leader" { "★ " } else { "" };
-            let paused = if look.paused { " (paused)" } else { "" };
-            format!("{star}{}{paused} · ", look.role)
-        }
-    });
     // The second half of a double click would undo the first before anybody could see it. Browsers also count a quick tap
     // on a neighbour as a second half.
     let toggle = widgets::on(move |event: web_sys::MouseEvent| {
@@ -282,8 +263,7 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
                     event.prevent_default();
                     asking::open_card(Selection::Node(id));
                 })>
-                <span aria-hidden="true">{seen(|look| look.sign)}</span>
-                <span class="letter" aria-hidden="true">{seen(|look| look.letter)}</span>
+                <span aria-hidden="true">{id.0.to_string()}</span>
             </button>
             <div class="node-term" aria-hidden="true" data-why=why::of_node("term", Some(id))>
                 <span>"term"</span>" "{seen(|look| look.term.0.to_string())}
@@ -291,10 +271,6 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
             <div class="node-tags" aria-hidden="true">
                 <span class="stretch" data-word="stretch">{seen(|look| look.stretch)}</span>
                 <span>{seen(|look| look.tag.to_owned())}</span>
-            </div>
-            <div class="node-text" aria-hidden="true">
-                <span class="role" data-why=why::of_node("leads", Some(id))>{description}</span>
-                <span class="term" data-why=why::of_node("term", Some(id))>{seen(|look| look.term.to_string())}</span>
             </div>
             <div class=caption_class aria-hidden="true">
                 <b>{source.text(move |screen| caption_of(screen, id).main)}</b>
@@ -377,11 +353,11 @@ fn LinkHandle(source: Source, one: NodeId, other: NodeId, count: usize) -> impl 
     }
 }
 
-/// Returns the words at a node in the simple layout. Timers have a number while all nodes wait, and when a lesson asks
+/// Returns the words at a node. Timers have a number while all nodes wait, and when a lesson asks
 /// for a node.
 fn caption_of(screen: &Screen, id: NodeId) -> Caption {
     let cluster = screen.cluster;
-    let Some(node) = cluster.node(id).filter(|_| screen.is_simple()) else {
+    let Some(node) = cluster.node(id) else {
         return Caption::default();
     };
     let is_asked = screen.lesson(|it| it.question.as_ref().is_some_and(|it| it.asks_for_node)) == Some(true);
@@ -407,20 +383,6 @@ fn look(screen: &Screen, id: NodeId) -> NodeLook {
     let unknown = Node::new(id);
     let node = cluster.node(id).unwrap_or(&unknown);
     let up = node.runs();
-    let letter = match node.role() {
-        _ if !up || node.non_voter().is_some() => "",
-        Some(Role::Leader) => "L",
-        Some(Role::PreCandidate) => "P",
-        Some(Role::Candidate) => "C",
-        Some(Role::Follower) | None => "F",
-    };
-    let number = id.0.to_string();
-    // A node that is down has a cross in the middle, and its number in place of the role's letter.
-    let (sign, letter) = if up || node.is_removed() {
-        (number, letter.to_owned())
-    } else {
-        ("✕".to_owned(), number)
-    };
     NodeLook {
         name: node.label(),
         role: node.role_name(),
@@ -428,8 +390,6 @@ fn look(screen: &Screen, id: NodeId) -> NodeLook {
         tag: story::members::tag(cluster, node),
         stretch: story::members::stretch(node).unwrap_or_default(),
         is_removed: node.is_removed(),
-        sign,
-        letter,
         term: node.term(),
         up,
         paused: node.paused,

@@ -15,7 +15,6 @@ use trace::rules::feature_title;
 use super::asking::question_views;
 use super::asking::what_if_button::WhatIfButton;
 use super::common::dialog;
-use super::common::panel_tabs::{self, PanelTab};
 use super::common::widgets::{self, act, flag, panel_flag, panel_text, text};
 use super::settings::extensions;
 use crate::control::app::{App, app};
@@ -88,8 +87,10 @@ pub(crate) fn AblatedPill() -> impl IntoView {
     let is_ablated = |app: &App| app.panel.borrow().ablation.label.is_some() || in_force(app) != Rules::default();
     let is_altered = |app: &App| !app.panel.borrow().ablation.alterations.is_empty();
     let words = move |app: &App| {
-        let ablated = if app.is_simple() { "rule off" } else { "ablated" };
-        let marks = [is_ablated(app).then_some(ablated), is_altered(app).then_some("altered")];
+        let marks = [
+            is_ablated(app).then_some("rule off"),
+            is_altered(app).then_some("altered"),
+        ];
         marks.into_iter().flatten().collect::<Vec<_>>().join(", ")
     };
     view! {
@@ -239,14 +240,9 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
                 <b id=id.clone() data-own-text="">{title}</b><small>{rule.paper()}</small><span data-own-text="">{sentence}</span>
             </label>
             {show_me(rule, id.clone())}
-            {question_views::slot(move |views| (views.what_breaks)(rule, about.clone(), leave_for_timeline))}
+            {question_views::slot(move |views| (views.what_breaks)(rule, about.clone(), || dialog::close(DIALOG)))}
         </div>
     }
-}
-
-fn leave_for_timeline() {
-    dialog::close(DIALOG);
-    panel_tabs::show(PanelTab::Time);
 }
 
 /// The button that leaves the dialog for the lesson without this rule, if there is one. `about` is the id of its description.

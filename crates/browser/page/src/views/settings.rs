@@ -9,7 +9,7 @@ use leptos::prelude::*;
 use node::protocol::WORKERS_MAX;
 use story::{Headline, Tempo, headline};
 
-use super::common::dialog::{SETTINGS, close, open};
+use super::common::dialog::{SETTINGS, START_OVER, close, open};
 use super::common::field;
 use super::common::widgets::{self, act, flag, text};
 use crate::control::app::{App, app};
@@ -61,7 +61,7 @@ pub(crate) fn Settings() -> impl IntoView {
                 <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| app().signals.tempo.get() != Tempo::Full
                     on:change=widgets::on(|event| app().set_tempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full })) />
             </label>
-            <p class="hint">"After each of your actions, the cluster runs slowly until the consequence has ended. Each layout has its own switch."</p>
+            <p class="hint">"After each of your actions, the cluster runs slowly until the consequence has ended."</p>
             <h3>"Keys"</h3>
             <label class="row"><span>"Single-letter keys"</span>
                 <input type="checkbox" aria-label="Single-letter keys" prop:checked=move || settings.with(|settings| settings.single_keys)
@@ -72,6 +72,7 @@ pub(crate) fn Settings() -> impl IntoView {
             </label>
             <p class="hint">"When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."</p>
             <div class="dialog-buttons">
+                <button data-do="start-over-now" hidden=browser::processes().is_some() on:click=act(|| { close(SETTINGS); open(START_OVER); })>"Start over"</button>
                 <button on:click=act(restore_defaults)>"Defaults"</button>
                 // A field that loses the focus can show a warning, which would move this button away before the click ends.
                 <button on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default()) on:click=act(|| {

@@ -1,7 +1,6 @@
-//! The views that only the simple layout shows, and the switch between the layouts.
+//! The views that tell a run: sentence, player, story, logs, and what stands around the ring.
 //!
-//! Both layouts have the same document. `www/later/simple.css` hides what a layout does not show, and reads from the
-//! attribute `data-needs` which controls and marks are needed now.
+//! The style sheets read from the attribute `data-needs` which controls and marks are needed now.
 
 mod counts;
 mod episodes;
@@ -9,7 +8,8 @@ mod headline;
 mod lanes;
 mod last_visit;
 mod log_table;
-pub(crate) mod next_step;
+mod log_tools;
+mod next_step;
 mod player;
 mod sentence;
 mod story;
@@ -30,13 +30,12 @@ pub(super) use self::story::StoryPanel;
 pub(super) use self::wall::{CutButton, Walls};
 pub(super) use self::you::You;
 use super::asking::what_if_button::WhatIfButton;
-use super::common::panel_tabs::{self, PanelTab};
-use super::common::widgets::{act, flag, text};
+use super::common::widgets::flag;
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::layout::Layout;
 use crate::control::learn::learning::learning;
 use crate::control::learn::teaching::editor;
+use crate::state::folds::Unfolded;
 use crate::state::stage::needs::needs;
 use next_step::NextStep;
 
@@ -45,34 +44,9 @@ use next_step::NextStep;
 pub(super) fn StageFoot() -> impl IntoView {
     let is_early = flag(|app| {
         let has_episode = app.shows_past() || (app.has_person_acted() && app.slowed().is_none());
-        !(app.is_simple() && has_episode) || app.may_ask_recorder().is_err()
+        !has_episode || app.may_ask_recorder().is_err()
     });
-    view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep is_on_stage=true /></div> }
-}
-
-/// The button that shows the other layout.
-#[component]
-pub(super) fn LayoutButton() -> impl IntoView {
-    let either = |in_simple: &'static str, in_workbench: &'static str| {
-        text(move |app| if app.is_simple() { in_simple } else { in_workbench }.to_owned())
-    };
-    let switch = act(|| {
-        let app = app();
-        let other = if app.is_simple() {
-            Layout::Workbench
-        } else {
-            Layout::Simple
-        };
-        other.remember();
-        app.set_layout(other);
-        panel_tabs::show(PanelTab::Cluster);
-    });
-    view! {
-        <button class="layout-button" data-do="layout" aria-label=either("Workbench", "Simple view")
-            title=either("Show every panel and control", "Show one picture and one story") on:click=switch>
-            <span>{either("Workbench", "Simple")}</span>
-        </button>
-    }
+    view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep /></div> }
 }
 
 /// Starts to show the parts that are needed.
@@ -94,25 +68,18 @@ pub(super) fn start() {
         // Canvases may have another size now.
         untrack(|| app().touch());
     });
-    Effect::new(|| {
-        app().signals.layout.track();
-        untrack(|| app().follow_layout());
-    });
     // The player, the sentence and the timeline depend on the step.
     Effect::new(|| {
         learning().lesson.track();
         untrack(|| app().touch());
     });
-    browser::on(&browser::window(), "resize", || {
-        app().touch();
-        super::common::dialog::close_if_hidden();
-    });
+    browser::on(&browser::window(), "resize", || app().touch());
     // A click may crash a node, which must have reported its last heartbeats by then.
     browser::on(&browser::window(), "pointerdown", || app().touch());
     // A teacher writes a lesson with all panels at hand.
     Effect::new(|| {
         if editor().is_open.get() {
-            untrack(|| app().set_layout(Layout::Workbench));
+            untrack(|| app().set_unfolded(Unfolded::ALL));
         }
     });
 }

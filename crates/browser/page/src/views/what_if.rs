@@ -132,13 +132,10 @@ impl Offers {
             (app.signals.side_tab.get() == SideTab::WhatIf).then(|| {
                 app.signals.version.track();
                 app.signals.story.track();
-                let place = app
-                    .shown_place()
-                    .filter(|_| app.shows_story())
-                    .or_else(|| app.shown_story().place_at(app.shown_at()));
+                let place = app.shown_place().or_else(|| app.shown_story().place_at(app.shown_at()));
                 let episode =
                     place.and_then(|place| app.shown_story().episode(place.episode).map(|it| (it.number, it.ended)));
-                // The workbench has no story of a branch that could reveal a new action.
+                // An action at a picked instant has no sentence yet.
                 app.signals.panel.track();
                 let acts = app.panel.borrow().shown().map(|run| run.acts.len());
                 (app.shown_run(), episode, acts.unwrap_or(0))
@@ -149,9 +146,10 @@ impl Offers {
             let (was_open, is_open) = (before.is_some(), run.is_some());
             let goes_on = matches!(subject.get(), Some((_, Some((_, None)), _)));
             untrack(|| {
-                // A new action or another run needs the place for its story.
-                if (goes_on || run != before) && was_open && is_open && app().is_simple() {
-                    return app().signals.side_tab.set(SideTab::Console);
+                // A new action or another run needs the place for its story, unless a person works with the tools.
+                if (goes_on || run != before) && was_open && is_open && browser::find(".what-if-tools[open]").is_none()
+                {
+                    return app().signals.side_tab.set(SideTab::Story);
                 }
                 // A replay would go on to the next episode.
                 if is_open && !was_open && app().shows_past() && app().slowed().is_some_and(|it| !it.is_paused) {
@@ -169,7 +167,7 @@ impl Offers {
 }
 
 fn close() {
-    app().signals.side_tab.set(SideTab::Console);
+    app().signals.side_tab.set(SideTab::Story);
     browser::focus(".cluster [data-do=what-if]");
 }
 
@@ -180,7 +178,7 @@ pub(super) fn WhatIfPanel() -> impl IntoView {
     offers.follow();
     if let Some(panel) = browser::find("#future") {
         browser::on_before(&panel, "keydown", |event: KeyboardEvent| {
-            if event.key() == "Escape" && app().is_simple() {
+            if event.key() == "Escape" {
                 event.stop_immediate_propagation();
                 close();
             }

@@ -5,8 +5,8 @@ use timeline::{Line, Pen, Surface};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{OffscreenCanvas, OffscreenCanvasRenderingContext2d as Context};
 
-const FONT: &str = "11px system-ui, sans-serif";
-const SMALL: &str = "10px system-ui, sans-serif";
+const FONT: &str = "12px system-ui, sans-serif";
+const SMALL: &str = "11px system-ui, sans-serif";
 
 /// A canvas during the drawing of one picture.
 pub(crate) struct Canvas {

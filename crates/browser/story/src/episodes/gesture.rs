@@ -106,10 +106,7 @@ impl Gesture {
             Act::Wipe(_) => (format!("{nodes} wiped"), format!("You wiped the disk of {nodes}")),
             Act::SetPaused(_, true) => (format!("{nodes} paused"), format!("You paused {nodes}")),
             Act::SetPaused(_, false) => (format!("{nodes} resumed"), format!("You resumed {nodes}")),
-            Act::FireTimer(_) => (
-                format!("{nodes} stops waiting"),
-                format!("You ended the wait of {nodes}"),
-            ),
+            Act::FireTimer(_) => (format!("timer of {nodes}"), format!("You fired the timer of {nodes}")),
             Act::Set(Setting::Network { .. }) => own("other network", "You changed the network"),
             Act::Set(Setting::Timers { .. }) => own("other timers", "You changed the timers"),
             Act::Set(Setting::Rules { .. }) => own("other rules", "You changed the rules"),

@@ -112,7 +112,7 @@ impl Suggestion {
             Suggestion::LengthenTimers(_) => "Does that help?",
             Suggestion::AddNode => "Can the cluster grow while it runs?",
             Suggestion::AddAnother(count) => {
-                return format!("{count} nodes survive no more crashes than {} nodes.", count - 1);
+                return format!("{count} nodes survive no more crashes than {}.", count - 1);
             }
             Suggestion::RemoveLeader(_) => "Can even the leader leave?",
             Suggestion::Transfer(_) => "Can the leader change without a crash?",

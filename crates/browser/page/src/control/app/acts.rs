@@ -55,9 +55,9 @@ impl App {
             UserAction::Crash(_) | UserAction::Start(_) | UserAction::Submit(_) | UserAction::Simulate(_)
         );
         if let Some(act) = Act::of(&act).filter(|_| is_noted_here) {
-            // As with the other settings, only the stage tells these.
+            // As with the other settings, a lesson does not tell these.
             self.note_act(
-                if matches!(act, Act::Set(_)) && !self.shows_you() {
+                if matches!(act, Act::Set(_)) && !self.can_take_sides() {
                     Author::Page
                 } else {
                     Author::Person

@@ -6,7 +6,7 @@
 //! - While only time passes, it draws 20 frames a second and renews its texts four times a second.
 //! - While the cluster only exchanges heartbeats that are too quick for the eye, it *dozes*: it draws four frames a
 //!   second. While nothing moves, it dozes and draws none. Any change wakes it at once.
-//! - While a calm simple layout dozes, the Workers collect their reports of heartbeats.
+//! - While a calm page dozes, the Workers collect their reports of heartbeats.
 //! - After an expensive frame it pauses: messages from nodes and clients arrive through the same thread, and without a
 //!   graphics card, drawing takes processor time from the nodes.
 
@@ -133,9 +133,9 @@ impl App {
         self.frames.dozes.set(Some(timer));
     }
 
-    /// Reports whether nothing on the page shows that time passes.
+    /// Reports whether nothing but the recorder's reports shows that time passes.
     fn hides_time(&self) -> bool {
-        self.is_simple() && self.is_calm() && self.clients.borrow().are_idle()
+        self.is_calm() && self.clients.borrow().are_idle()
     }
 
     /// Tells the Workers whether their reports of heartbeats can wait.

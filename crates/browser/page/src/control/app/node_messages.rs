@@ -98,7 +98,7 @@ impl App {
                 let mut lateness = self.lateness.borrow_mut();
                 lateness.add(wall_ms(), wall_us as f64 / 1000.0, &settings);
                 // A calm page draws no frames by itself.
-                if self.is_simple() && lateness.too_busy(wall_ms(), &settings).is_some() {
+                if lateness.too_busy(wall_ms(), &settings).is_some() {
                     self.redraw();
                 }
             }
@@ -198,9 +198,7 @@ impl App {
             if let NodeEvent::Raft(event) = reported {
                 match event {
                     Event::BecameLeader { term, .. } => self.announce_event(&format!("{id} leads {term}")),
-                    Event::CommitAdvanced { to, copies, .. }
-                        if !copies.is_empty() && (!self.shows_story() || self.shows_lesson()) =>
-                    {
+                    Event::CommitAdvanced { to, copies, .. } if !copies.is_empty() && !self.shows_sentences() => {
                         announcer::announce_commit(*to)
                     }
                     _ => {}

@@ -49,7 +49,7 @@ impl App {
         };
         let is_person = caller != Caller::Script;
         let author = if is_person { Author::Person } else { Author::Script };
-        let beside = (is_person && self.shows_you()).then(|| self.your_node());
+        let beside = (is_person && self.can_take_sides()).then(|| self.your_node());
         let action_of = |operation: &Operation| Action {
             beside,
             label,

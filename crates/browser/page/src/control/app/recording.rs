@@ -16,7 +16,7 @@ use super::{App, app};
 use crate::control::browser;
 use crate::control::browser::deferred::rejected;
 use crate::control::browser::site_storage::site_name;
-use crate::control::layout::Layout;
+use crate::control::layout::Preset;
 use crate::control::learn::learning;
 use crate::control::nodes::previous_page;
 use crate::state::inside::selection::Selection;
@@ -165,8 +165,8 @@ impl App {
             };
             previous_page::set_unsaved_runs(unsaved_runs as u32);
             self.signals.panel.update(|version| *version += 1);
-            // The recorder reports that time passes, and a calm simple layout does not show that.
-            if !(self.is_simple() && self.is_calm()) {
+            // The recorder reports that time passes, and a calm ring does not show that.
+            if !self.is_calm() {
                 self.redraw();
             }
         }
@@ -300,14 +300,14 @@ impl App {
         }
     }
 
-    /// Opens a link. An episode plays on the stage. An instant opens in the workbench, unless the address asks for the simple layout.
+    /// Opens a link. An episode plays on the folded page, and an instant opens unfolded, unless the address asks for the other.
     pub(crate) fn open_linked_run(&self, (kind, link): (LinkKind, String)) {
         let (wanted, other) = match kind {
-            LinkKind::Instant => (Layout::Workbench, Layout::Simple),
-            _ => (Layout::Simple, Layout::Workbench),
+            LinkKind::Instant => (Preset::Workbench, Preset::Simple),
+            _ => (Preset::Simple, Preset::Workbench),
         };
         if !other.is_in_address() {
-            self.set_layout(wanted);
+            self.apply_preset(wanted);
         }
         self.signals
             .notices

@@ -106,7 +106,7 @@ impl App {
     /// Moves the clock on by a microsecond if it stands. The story tells an instant only when it is over, and a link cannot divide one.
     pub(super) fn end_instant(&self) {
         let present = self.clock.borrow_mut().setting(wall_ms());
-        if self.shows_story() && self.clock.borrow().stands() && self.rollback.awaited.borrow().is_empty() {
+        if self.clock.borrow().stands() && self.rollback.awaited.borrow().is_empty() {
             let next = present.virtual_now + Duration(1);
             self.set_clock(ClockSetting {
                 virtual_now: next,

@@ -24,12 +24,12 @@ pub(crate) struct Episodes {
 }
 
 impl Episodes {
-    /// Returns those of the shown run. The workbench has only the story of the live run, and asks for any other.
+    /// Returns those of the shown run. If its story has not arrived, it asks for that.
     pub(crate) async fn of_shown_run() -> Result<Episodes, String> {
         let app = app();
         let (run, at) = (app.shown_run(), app.shown_at());
         let (all, end, place) = if run == LIVE || app.other_story().is_some_and(|told| told.run == run) {
-            let place = app.shown_place().filter(|_| app.shows_story());
+            let place = app.shown_place();
             (app.shown_story().episodes().to_vec(), app.story_end(), place)
         } else {
             let told: ToldRun = ask(&EpisodeRequest::Story).await?;

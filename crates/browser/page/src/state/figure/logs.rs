@@ -113,7 +113,7 @@ impl Logs<'_> {
             Content::InSnapshot | Content::SetUp | Content::Blank => return,
             Content::NoOp => "★".to_owned(),
             Content::Members | Content::NewDisk => "±".to_owned(),
-            Content::Write(sign) => sign.clone(),
+            Content::Write(sign) | Content::Word(sign) => sign.clone(),
             Content::Repeat(sign) => format!("↻{sign}"),
             Content::Term(term) => term.0.to_string(),
         };

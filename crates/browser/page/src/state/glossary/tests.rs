@@ -100,7 +100,7 @@ fn the_first_occurrence_of_each_whole_word_is_marked() {
 fn a_search_lists_names_before_mentions() {
     let glossary = shipped("en");
     assert_eq!(glossary.search(" ENTRY ")[0].key, "entry");
-    assert_eq!(glossary.search("≠ 2")[0].key, "differs");
+    assert_eq!(glossary.search("★")[0].key, "leader");
     assert!(glossary.search("zebra").is_empty());
 }
 

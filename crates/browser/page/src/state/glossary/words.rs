@@ -10,44 +10,9 @@ use crate::state::logs::entry::repeated;
 
 /// The arc around a node.
 pub const TIMER: &str = "timer";
-/// The number above a column of the logs.
-pub const INDEX: &str = "entry";
-/// A node with the same items in a queue.
-pub const SAME: &str = "same";
-/// A node with other items in a queue.
-pub const DIFFERS: &str = "differs";
-/// The number of a node that is down.
-pub const DOWN: &str = "down";
 
-/// A part of an entry's box in the logs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum EntryPart {
-    /// The place of the triangle for the next entry.
-    BottomLeft,
-    /// The place of the triangle for the last matching entry.
-    BottomRight,
-    /// The place of the line that marks an applied entry.
-    Bottom,
-    /// The place of the green line.
-    RightEdge,
-    /// Any other place.
-    Middle,
-}
-
-/// Returns the keys for a place in the logs: the small mark there, or else the kind of the entry and its state.
-pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: EntryPart) -> Vec<&'static str> {
-    let leader = cluster.leader().and_then(|leader| leader.status.as_ref());
-    let known = leader.and_then(|leader| leader.progress.iter().find(|known| known.id == node.id));
-    let status = node.status.as_ref().filter(|_| node.is_up());
-    match part {
-        EntryPart::BottomLeft if known.is_some_and(|known| known.next_index == index) => return vec!["next"],
-        EntryPart::BottomRight if known.is_some_and(|known| known.match_index == index) => return vec!["match"],
-        EntryPart::RightEdge if status.is_some_and(|status| status.commit_index == index) => {
-            return vec!["commit-index"];
-        }
-        _ if index <= node.snapshot_index => return vec!["snapshot"],
-        _ => {}
-    }
+/// Returns the keys for an entry in the logs: its kind, and its state.
+pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<&'static str> {
     let Some(entry) = node.entry(index) else {
         return Vec::new();
     };
@@ -62,7 +27,6 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex, part: EntryPart) 
         Payload::Command(Command::Write { write, .. }) => story::write_words::glossary_key(write),
     };
     let state = match cluster.mark(node, index) {
-        Some(EntryMark::Applied) if part == EntryPart::Bottom => "applied",
         Some(EntryMark::Applied | EntryMark::Committed) => "committed",
         Some(EntryMark::CommittedUnawares) => "disk-only",
         Some(EntryMark::Uncommitted) => "uncommitted",
@@ -87,13 +51,13 @@ pub fn node(node: &Node) -> &'static str {
     }
 }
 
-/// Returns the key for a node's number below the logs.
+/// Returns the key for a node's number on the card of an entry.
 pub fn copy(copy: Copy) -> &'static str {
     match copy {
         Copy::Counted => "counted",
         Copy::There => "uncounted",
         Copy::Missing => "missing",
-        Copy::Down => DOWN,
+        Copy::Down => "down",
     }
 }
 

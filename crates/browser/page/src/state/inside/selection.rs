@@ -52,12 +52,12 @@ impl Selection {
     }
 }
 
-/// The tab that the panel on the right shows.
+/// The tab that the panel for reading shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SideTab {
-    /// Operations and their results.
+    /// The list of sentences, or the lesson.
     #[default]
-    Console,
+    Story,
     /// The selection in detail.
     Inside,
     /// The rules of the Raft paper, and where the run used them.

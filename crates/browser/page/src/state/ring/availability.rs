@@ -1,4 +1,4 @@
-//! The status line of the workbench: whether the cluster can commit anything, by the [diagnosis](story::diagnosis).
+//! Whether the cluster can commit anything, by the [diagnosis](story::diagnosis).
 
 use std::fmt::{self, Display, Formatter};
 

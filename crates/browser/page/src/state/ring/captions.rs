@@ -1,4 +1,4 @@
-//! The timer of a node as the ring shows it, and the few words at a node in the simple layout.
+//! The timer of a node as the ring shows it, and the few words at a node.
 
 use raft_core::{Duration, Instant, Role};
 use story::cluster::{Cluster, Node};

@@ -1,4 +1,4 @@
-//! The axis of the simple timeline: each episode gets room, and the idle time between two episodes is folded.
+//! The axis of the folded timeline: each episode gets room, and the idle time between two episodes is folded.
 
 use raft_core::{Duration, Instant};
 

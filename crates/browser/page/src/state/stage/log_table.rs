@@ -7,7 +7,7 @@ use raft_core::{LogIndex, NodeId, Payload, Term};
 use story::cluster::{Cluster, EntryMark, Node};
 use story::write_words;
 
-use crate::state::logs::entry::repeated;
+use crate::state::logs::entry::{repeated, short};
 
 const SLIVER_WIDTH: u32 = 8;
 const MARK_WIDTH: u32 = 21;
@@ -33,6 +33,8 @@ pub enum Detail {
     Plain,
     /// Also its index, and whether it is flushed. Lessons speak of both.
     Indexes,
+    /// Likewise, and each entry has a word in place of a mark.
+    Words,
     /// Likewise, but with its term in place of what it does, as in the paper's figures.
     Terms,
 }
@@ -99,6 +101,8 @@ pub enum Content {
     Write(String),
     /// It repeats an earlier push or pop, because the client sent that again.
     Repeat(String),
+    /// The table shows this word in place of a mark.
+    Word(String),
     /// The table shows this term in its place.
     Term(Term),
 }
@@ -107,7 +111,7 @@ impl Content {
     fn of(node: &Node, index: LogIndex, detail: Detail) -> Option<Content> {
         let entry = node.entry(index)?;
         let continues_term = || node.entry(index.prev()).is_some_and(|before| before.term == entry.term);
-        Some(match &entry.payload {
+        let content = match &entry.payload {
             _ if detail == Detail::Terms => Content::Term(entry.term),
             Payload::NoOp if continues_term() => Content::Blank,
             Payload::NoOp => Content::NoOp,
@@ -119,6 +123,12 @@ impl Content {
             },
             Payload::Command(Command::AdmitDisk { .. }) => Content::NewDisk,
             Payload::Command(_) => Content::SetUp,
+        };
+        Some(match content {
+            Content::SetUp | Content::Members | Content::NewDisk if detail == Detail::Words => {
+                Content::Word(short(entry))
+            }
+            content => content,
         })
     }
 
@@ -127,6 +137,7 @@ impl Content {
             Content::InSnapshot | Content::SetUp => SLIVER_WIDTH,
             Content::NoOp | Content::Blank | Content::Members | Content::NewDisk => MARK_WIDTH,
             Content::Write(sign) => text_width(sign.len()),
+            Content::Word(word) => word.len() as u32 * DIGIT_WIDTH + NUMBER_PADDING_WIDTH,
             Content::Repeat(sign) => text_width(sign.len() + 2),
             Content::Term(term) => number_width(term.0).max(TERM_WIDTH_MIN),
         }
@@ -191,6 +202,24 @@ impl Column {
 
 /// Returns the last columns of the logs that fit into a width, but at least one.
 pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
+    log_table_until(cluster, room, detail, LogIndex(u64::MAX))
+}
+
+/// Returns the first and the last index that any log has.
+pub fn span(cluster: &Cluster) -> (LogIndex, LogIndex) {
+    let nodes = || {
+        cluster
+            .nodes()
+            .filter(|node| !node.is_removed() && !node.log.is_empty())
+    };
+    (
+        nodes().map(|node| node.snapshot_index.next()).min().unwrap_or_default(),
+        nodes().map(Node::last_index).max().unwrap_or_default(),
+    )
+}
+
+/// Like [`log_table`], with the columns up to an index. If the logs begin shortly before it, later columns fill the room.
+pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogIndex) -> LogTable {
     let nodes: Vec<&Node> = cluster.nodes().filter(|node| !node.is_removed()).collect();
     let last = nodes.iter().map(|node| node.last_index()).max().unwrap_or_default();
     let snapshot_of = |node: &Node| Some(node.status.as_ref()?.snapshot_index).filter(|index| *index > LogIndex::ZERO);
@@ -200,6 +229,7 @@ pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
         Some(_) => SNAPSHOT_SIGN_WIDTH,
     };
     let fold_width = snapshot_width + text_width(last.to_string().len() + 1);
+    let (end, mut last) = (last, last.min(until));
     let (mut columns, mut used) = (Vec::new(), 0);
     for column in (1..=last.0)
         .rev()
@@ -217,6 +247,13 @@ pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
     }
 
     let fold_width = if is_folded { fold_width } else { 0 };
+    for column in (last.0 + 1..=end.0).map_while(|index| Column::of(&nodes, LogIndex(index), detail)) {
+        if used + fold_width + column.width > room {
+            break;
+        }
+        (used, last) = (used + column.width, column.index);
+        columns.insert(0, column);
+    }
     let row = |node: &&Node| {
         let folded = node.last_index().0.min(last.0 - columns.len() as u64);
         let covered = |index| {
@@ -354,6 +391,24 @@ mod tests {
         assert_eq!(terms.indexes, [(LogIndex(1), 17), (LogIndex(2), 17)]);
         let last: Vec<_> = terms.rows.iter().map(|row| row.cells[1].content.clone()).collect();
         assert_eq!(last, [Term(1), Term(2)].map(Content::Term));
+    }
+
+    #[test]
+    fn every_entry_of_a_long_log_can_be_shown_and_the_table_stays_full() {
+        let log: Vec<_> = (1..=60).map(|item| push(1, item)).collect();
+        let cluster = with_logs(&[&log, &log[..5]]);
+        assert_eq!(span(&cluster), (LogIndex(1), LogIndex(60)));
+        for (until, room) in (1..=60).flat_map(|until| [100, 230, 600].map(|room| (LogIndex(until), room))) {
+            let LogTable { fold_width, rows, .. } = log_table_until(&cluster, room, Detail::Words, until);
+            let Row { folded, cells, .. } = &rows[0];
+            assert!(cells.iter().any(|cell| cell.index == until));
+            assert!((folded + 1..).zip(cells).all(|(index, cell)| cell.index.0 == index));
+            let used = fold_width + cells.iter().map(|cell| cell.width).sum::<u32>();
+            assert!(
+                (room - TEXT_WIDTH_MIN..=room).contains(&used),
+                "{used} of {room} up to {until}"
+            );
+        }
     }
 
     #[test]

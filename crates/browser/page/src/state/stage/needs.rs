@@ -1,4 +1,4 @@
-//! Says which controls and marks the simple layout adds to its stage: only those that are needed now.
+//! Says which controls and marks the folded page adds to its stage: only those that are needed now.
 //!
 //! None of them takes room from a panel. A step of a lesson gets them by its lights, its question and the actions that
 //! it allows, never by its words.

@@ -254,7 +254,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
             }
             _ => return,
         };
-        let is_covered = self.page.shows_story() && self.page.is_covered();
+        let is_covered = self.page.is_covered();
         let is_held = is_covered || self.is_looking_back() || self.read_on();
         if self.page.is_stopped() && self.live_pace().is_some() {
             return;
@@ -328,7 +328,8 @@ impl<'a, S: Surroundings> Player<'a, S> {
         }
     }
 
-    fn play_or_pause(self) {
+    /// Stops the shown time, or lets it run. The past then goes on by the clock, or else sentence by sentence.
+    fn play_or_pause(self, by_clock: bool) {
         if self.is_gliding() {
             return self.look_at_run(self.page.shown_run(), self.page.shown_at());
         }
@@ -336,10 +337,10 @@ impl<'a, S: Surroundings> Player<'a, S> {
         if self.chosen().is_none() && self.toggle_slow_motion_pause() {
             return;
         }
-        if self.is_looking_back() {
-            self.replay_from_here();
-        } else if self.page.shows_past() {
+        if by_clock && self.page.shows_past() {
             self.glide(None, None);
+        } else if self.is_looking_back() {
+            self.replay_from_here();
         } else {
             self.page.set_stopped(!self.page.is_stopped());
         }

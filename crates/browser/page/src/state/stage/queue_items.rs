@@ -1,4 +1,4 @@
-//! Which queue the simple layout shows, and which of its items.
+//! Which queue the folded page shows, and which of its items.
 
 use ftqueue::{Label, Operation, QueueId, Write};
 use node::protocol::QueueSummary;
@@ -33,7 +33,7 @@ pub fn are_only_on_disks(cluster: &Cluster) -> bool {
         && running.all(|status| status.last_applied == status.snapshot_index && status.last_applied < committed)
 }
 
-/// Returns the queue that the simple layout shows: the wanted one, or else the first one that does not have the label
+/// Returns the queue that the folded page shows: the wanted one, or else the first one that does not have the label
 /// `hidden`.
 pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueName>, hidden: Label) -> Option<&QueueSummary> {
     let queues = queues(cluster);
@@ -104,6 +104,14 @@ pub fn short_command(line: &str) -> Option<ShortCommand> {
     }
 }
 
+/// Reports whether a line is one word that begins like a number.
+pub fn is_meant_as_item(line: &str) -> bool {
+    line.split_whitespace().count() == 1
+        && line
+            .trim_start_matches([' ', '+', '-', '.'])
+            .starts_with(|sign: char| sign.is_ascii_digit())
+}
+
 #[cfg(test)]
 mod tests {
     use super::Shown::{Item, More};
@@ -123,6 +131,10 @@ mod tests {
         for line in ["42", " Push  42 "] {
             assert_eq!(short_command(line), Some(ShortCommand::Push(42)));
         }
+        assert_eq!(
+            ["1e155", " -2,5", ".5", "pop", "1 2"].map(is_meant_as_item),
+            [true, true, true, false, false]
+        );
         assert_eq!(short_command("POP"), Some(ShortCommand::Use("pop")));
         for line in ["push 1 42", "pop 1", "push", "push x", "create_queue 7", ""] {
             assert_eq!(short_command(line), None, "{line}");

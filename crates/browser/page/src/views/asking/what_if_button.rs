@@ -7,7 +7,6 @@ use crate::control::app::app;
 use crate::control::browser;
 use crate::control::learn::learning::learning;
 use crate::state::inside::selection::SideTab;
-use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{Flag, act};
 
 /// The button.
@@ -21,6 +20,5 @@ pub(crate) fn open() {
     questions().close();
     learning().shows_gallery.set(false);
     app().signals.side_tab.set(SideTab::WhatIf);
-    panel_tabs::show(PanelTab::Console);
     browser::focus("#future");
 }

@@ -17,7 +17,7 @@ pub(crate) struct Palette {
     pub(crate) dim: String,
     pub(crate) faint: String,
     pub(crate) accent: String,
-    pub(crate) ok: String,
+    pub(crate) bad: String,
     terms: [String; 5],
 }
 
@@ -40,7 +40,7 @@ impl Palette {
             dim: colour("--dim"),
             faint: colour("--faint"),
             accent: colour("--accent"),
-            ok: colour("--ok"),
+            bad: colour("--bad"),
             terms: ["--t0", "--t1", "--t2", "--t3", "--t4"].map(colour),
         }
     }

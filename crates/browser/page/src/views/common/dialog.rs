@@ -34,14 +34,6 @@ pub(crate) fn close(id: &str) {
     }
 }
 
-/// Closes the open dialog if the window's new size hides its panel. It would be invisible, and still block the page.
-pub(crate) fn close_if_hidden() {
-    let open = browser::find("dialog[open]").and_then(|open| open.dyn_into::<HtmlDialogElement>().ok());
-    if let Some(hidden) = open.filter(|open| open.get_bounding_client_rect().width() == 0.0) {
-        hidden.close();
-    }
-}
-
 /// Reports whether a dialog is open.
 pub(crate) fn is_open() -> bool {
     browser::document()

@@ -14,6 +14,7 @@ use super::widgets::{Flag, Text};
 use crate::control::app::{App, app};
 use crate::control::learn::learning::learning;
 use crate::control::load;
+use crate::state::folds::Part;
 use crate::state::stage::queue_items::shown_queue;
 
 /// Where a stage gets its instants.
@@ -144,14 +145,16 @@ impl Screen<'_> {
         }
     }
 
-    /// Reports whether it has the look of the simple layout.
-    pub(crate) fn is_simple(&self) -> bool {
-        self.page().is_none_or(App::is_simple)
+    /// Reports whether a part of it is unfolded. The sides of a what-if are always folded.
+    pub(crate) fn is_unfolded(&self, part: Part) -> bool {
+        self.page().is_some_and(|page| page.is_unfolded(part))
     }
 
-    /// Reports whether it has *You*.
+    /// Reports whether it has *You*. A lesson has a client once there is a queue, but not at a cut: its calls reach both sides.
     pub(crate) fn shows_you(&self) -> bool {
-        self.page().is_none_or(App::shows_you)
+        self.page().is_none_or(|page| {
+            page.can_take_sides() || (self.cluster.sides().is_empty() && (!page.shows_past() || self.queue().is_some()))
+        })
     }
 
     /// Reports whether it leaves out messages and timers.

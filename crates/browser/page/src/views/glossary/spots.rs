@@ -72,7 +72,7 @@ pub(super) fn at(x: f64, y: f64, reach: f64) -> Option<Spot> {
             return None;
         }
         // The texts on the ring let the pointer through.
-        let mut holders = browser::find_all(&target, ":scope > .seat > .node-text > span");
+        let mut holders = browser::find_all(&target, ":scope > .seat > * > :is(b, span)");
         holders.push(target.clone());
         let away = |area: &DomRect| {
             (area.left() - x)

@@ -1,4 +1,4 @@
-//! The lower part of a card in the workbench: the shown instant, with changes, messages in flight, notes, and the comparison with
+//! The lower part of a card beside the unfolded timeline: the shown instant, with changes, messages in flight, notes, and the comparison with
 //! another run.
 
 use leptos::html::Input;
@@ -138,12 +138,6 @@ pub(crate) fn grabbed(panel: &Panel) -> Option<&(NodeId, Arriving)> {
     all.messages
         .iter()
         .find(|(_, arriving)| Some(arriving.message) == all.grabbed)
-}
-
-/// Returns the name of the selected message.
-pub(crate) fn name_of_grabbed(panel: &Panel) -> Option<String> {
-    let (to, arriving) = grabbed(panel)?;
-    Some(format!("{}, {} → {}", name_of(arriving), arriving.message.from.0, to.0))
 }
 
 fn name_of(arriving: &Arriving) -> String {

@@ -32,7 +32,7 @@ pub(super) fn close() {
 /// Closes the card after an action if it covers a lesson, or if the ring is out of view, as on a phone.
 pub(super) fn return_to_stage() {
     let is_ring_away = browser::find(".ring-stage").is_some_and(|ring| ring.get_bounding_client_rect().top() < 0.0);
-    if is_ring_away && app().is_simple() {
+    if is_ring_away {
         app().close_card();
         browser::window().scroll_to_with_x_and_y(0.0, 0.0);
         browser::focus(".cluster");

@@ -21,7 +21,7 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
     let questions = questions();
     // A person who selects something wants to see the card.
     Effect::new(move |before: Option<_>| {
-        let tab = (app().signals.side_tab.get(), app().signals.layout.get());
+        let tab = app().signals.side_tab.get();
         if before.is_some_and(|before| before != tab) {
             untrack(|| questions.close());
         }

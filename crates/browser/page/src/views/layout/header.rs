@@ -1,48 +1,28 @@
-//! The top line: the leader, whether writes can be committed, the time that is shown, the verdict, and warnings about
-//! this computer or browser.
+//! The top line: the state of the cluster, the verdict, and warnings about this computer or browser.
 
 use leptos::prelude::*;
 use node::protocol::Storage;
 
 use crate::control::app::{App, app};
-use crate::state::ring::availability::availability;
-use crate::state::why::of_node;
+use crate::views::common::dialog;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{act, flag, text};
-use crate::views::common::{canvas, dialog};
-use crate::views::learn::gallery::{LearnButton, LearnOffer};
+use crate::views::learn::gallery::LearnButton;
 use crate::views::rules::AblatedPill;
 use crate::views::rules::verdict::VerdictPills;
 use crate::views::settings;
 use crate::views::settings::theme::ThemeButton;
 use crate::views::share::Share;
+use crate::views::share::embedding::has_no_timeline;
 use crate::views::stage::Headline;
 use crate::views::timeline::mode::ModePill;
 
 /// The whole line.
 #[component]
 pub(crate) fn Header() -> impl IntoView {
-    let leader = |app: &App| {
-        app.shown()
-            .leader()
-            .map_or("none".to_owned(), |leader| leader.id.to_string())
-    };
-    let available = |app: &App| availability(&app.shown());
     view! {
-        <div class="status">
-            <p>
-                <span class="word" data-word="leader">"leader"</span>" "<b data-why=of_node("leads", None)>{text(leader)}</b>
-                " "<span class="word" data-word="term">"term"</span>" "<b class="num" data-why=of_node("term", None) style:color=text(|app| canvas::term_variable(app.shown().term()))>
-                    {text(|app| app.shown().term().0.to_string())}
-                </b>
-                " "<span class="word" data-word="committed">"committed"</span>" "<b class="num" data-why=of_node("commitIndex", None)>{text(|app| app.shown().commit_index().to_string())}</b>
-            </p>
-            <p data-word="available majority" class=text(move |app| if available(app).is_available { "availability" } else { "availability warn" }.to_owned())>
-                {text(move |app| available(app).text)}
-            </p>
-        </div>
         <Headline source=Source::Page />
-        <ModePill />
+        {has_no_timeline().then(|| view! { <ModePill /> }.into_any())}
         <div class="verdicts" data-why="verdict"><VerdictPills /></div>
         <AblatedPill />
         <Circumstances />
@@ -82,10 +62,9 @@ fn Circumstances() -> impl IntoView {
                 </span>
                 <button title=text(|app| app.too_busy().map(|busy| busy.to_string()).unwrap_or_default())
                     on:click=act(|| if let Some(busy) = app().too_busy() { app().set_rate(busy.speed) })>
-                    {text(|app| app.too_busy().map(|busy| format!("Too busy: slow time to {} ×", busy.speed)).unwrap_or_default())}
+                    {text(|app| app.too_busy().map(|busy| format!("Too busy: slow to {} %", (busy.speed * 1e3).round() / 10.0)).unwrap_or_default())}
                 </button>
             </span>
-            <LearnOffer />
-        </div>
+            </div>
     }
 }

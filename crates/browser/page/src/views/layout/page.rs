@@ -4,23 +4,20 @@ use leptos::mount::mount_to;
 use leptos::prelude::*;
 
 use super::header::Header;
-use super::sheet::Sheet;
 use super::side::Side;
 use super::splitter::Splitters;
 use crate::control::app::{app, link};
 use crate::control::language::translated;
 use crate::control::learn::teaching::editor;
 use crate::control::{browser, history, script_api};
-use crate::views::asking::{self, WhyButton, question_views};
-use crate::views::common::panel_tabs::PanelTabs;
+use crate::state::folds::Part;
+use crate::views::asking;
+use crate::views::common::folding::{FoldButton, WorkbenchButton};
 use crate::views::common::screen::Source;
 use crate::views::common::{canvas, focus};
 use crate::views::keys;
 use crate::views::keys::key_help::KeyHelp;
-use crate::views::learn::gallery::{self, Gallery, LearnButton};
-use crate::views::learn::lesson::LessonPanel;
-use crate::views::logs::Logs;
-use crate::views::queue::queues::Queues;
+use crate::views::learn::gallery::{self, Gallery};
 use crate::views::ring::lasso::Lasso;
 use crate::views::ring::links::Partitions;
 use crate::views::ring::members::{AddButtons, CancelChange, FixedMembersDialog, Memberships};
@@ -34,10 +31,9 @@ use crate::views::settings::Settings;
 use crate::views::settings::delete_dialogs::DeleteDialogs;
 use crate::views::share::FileToOpen;
 use crate::views::share::embedding::{self, EmbedDialog, WholePage};
-use crate::views::stage::{
-    self, Counts, CutButton, Episodes, LayoutButton, LogTable, StageFoot, StoryPanel, Walls, You,
-};
+use crate::views::stage::{self, Counts, CutButton, Episodes, StageFoot, Walls, You};
 use crate::views::timeline::Timeline;
+use crate::views::timeline::mode::ModePill;
 use crate::views::timeline::runs::Runs;
 use crate::views::timeline::toolbar::Toolbar;
 
@@ -61,33 +57,34 @@ pub(crate) fn mount() {
     }
     // Signals end with the view that creates them, so these are created outside of all views.
     asking::questions();
-    let mounts: [Mount; 15] = [
-        (".top", || view! { <Header /><LayoutButton /><WholePage /> }.into_any()),
-        (".cluster h2", || {
-            view! { <Partitions /><StartAll /><RulesButton /> }.into_any()
+    let mounts: [Mount; 12] = [
+        (".top", || {
+            view! { <Header /><WorkbenchButton /><WholePage /> }.into_any()
+        }),
+        (".tools", || {
+            view! { <Partitions /><StartAll /><RulesButton /><AddButtons /> }.into_any()
         }),
         (".ring-stage", || {
             view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><You source=Source::Page /><Counts source=Source::Page /> }
                 .into_any()
         }),
-        (".ring-space", || {
-            view! { <AddButtons /><WhyButton /><RingNotes /> }.into_any()
-        }),
+        (".ring-space", || view! { <RingNotes /> }.into_any()),
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
         (".cluster", || view! { <CutButton /><StageFoot /> }.into_any()),
-        (".middle", || view! { <Logs /><Queues /> }.into_any()),
         (".side", || {
-            view! { <Side /><LogTable source=Source::Page /><StoryPanel /> }.into_any()
+            editor().resume();
+            view! { <Side /> }.into_any()
         }),
         (".bar", || view! { <Toolbar /> }.into_any()),
-        (".time-panel", || view! { <Runs /> }.into_any()),
-        (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
-        (".sheet", || view! { <Sheet /> }.into_any()),
-        (".places", || view! { <PanelTabs /><LearnButton /> }.into_any()),
-        ("main", || {
-            editor().resume();
-            view! { <LessonPanel />{question_views::slot(|views| (views.editor)())}<Gallery /><Splitters /> }.into_any()
+        (".time-panel", || {
+            view! {
+                {(!embedding::has_no_timeline()).then(|| view! { <ModePill /> }.into_any())}<Runs />
+                <FoldButton part=Part::Timeline title="Every event, the branches and the verdict" />
+            }
+            .into_any()
         }),
+        (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
+        ("main", || view! { <Gallery /><Splitters /> }.into_any()),
         ("#page", || {
             view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
                 .into_any()

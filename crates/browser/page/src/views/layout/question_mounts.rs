@@ -21,7 +21,7 @@ use crate::views::what_if::side_by_side::SideBySide;
 pub(crate) fn mount() {
     let mounts: [Mount; 4] = [
         ("#inside", || view! { <Inside /> }.into_any()),
-        (".side", || view! { <AnswerPanel /> }.into_any()),
+        (".reading", || view! { <AnswerPanel /> }.into_any()),
         ("#future", || view! { <WhatIfPanel /> }.into_any()),
         ("#page", || {
             view! { <PictureDialog /><GivenLogsDialog /><AlterDialog /><LinkDialog /><SideBySide /> }.into_any()

@@ -12,7 +12,7 @@ use crate::views::common::widgets;
 
 /// A line, and the size that it changes.
 #[derive(Clone, Copy)]
-struct Splitter {
+pub(super) struct Splitter {
     /// The name of the size in the style sheet. The browser stores it under this key, and `start.js` reads it
     /// before the first frame.
     size: &'static str,
@@ -25,25 +25,27 @@ struct Splitter {
     is_behind: bool,
 }
 
-const SPLITTERS: [Splitter; 3] = [
-    Splitter {
-        size: "left",
-        label: "Width of the cluster",
-        panel: ".cluster",
-        is_width: true,
-        is_behind: false,
-    },
+/// The line below the unfolded queue.
+pub(super) const QUEUE: Splitter = Splitter {
+    size: "queue",
+    label: "Height of the queue",
+    panel: ".commands",
+    is_width: false,
+    is_behind: false,
+};
+
+const SPLITTERS: [Splitter; 2] = [
     Splitter {
         size: "top",
-        label: "Height of the cluster and the logs",
+        label: "Height of the cluster",
         panel: ".cluster",
         is_width: false,
         is_behind: false,
     },
     Splitter {
         size: "side",
-        label: "Width of the console",
-        panel: ".side",
+        label: "Width of the queue and the logs",
+        panel: ".reading",
         is_width: true,
         is_behind: true,
     },
@@ -52,13 +54,13 @@ const SPLITTERS: [Splitter; 3] = [
 /// How far an arrow key moves a line, in pixels.
 const STEP_PX: f64 = 16.0;
 
-/// All lines.
+/// The lines below and beside the cluster.
 #[component]
 pub(crate) fn Splitters() -> impl IntoView {
     SPLITTERS.iter().map(|splitter| line(*splitter)).collect_view()
 }
 
-fn line(splitter: Splitter) -> impl IntoView {
+pub(super) fn line(splitter: Splitter) -> impl IntoView {
     let this = NodeRef::<Div>::new();
     let announce_size = move || {
         if let Some(line) = this.get_untracked() {
@@ -95,10 +97,10 @@ fn line(splitter: Splitter) -> impl IntoView {
         announce_size();
     });
     view! {
-        <div node_ref=this class=format!("splitter {}", splitter.size) role="separator" tabindex="0" aria-label=splitter.label
+        <div node_ref=this class="splitter" data-size=splitter.size role="separator" tabindex="0" aria-label=splitter.label
             aria-orientation=if splitter.is_width { "vertical" } else { "horizontal" }
             aria-valuemin="0" aria-valuemax="4000" aria-valuenow="0"
-            title="Drag to resize the panels; double-click to restore their sizes" on:pointerdown=pressed on:pointermove=moved on:keydown=key
+            title="Drag to resize the panels; double-click to restore their sizes" on:focus=widgets::on(move |_: web_sys::FocusEvent| announce_size()) on:pointerdown=pressed on:pointermove=moved on:keydown=key
             on:dblclick=widgets::act(move || { splitter.set(None); announce_size(); })></div>
     }
 }
@@ -141,5 +143,6 @@ impl Splitter {
             let _ = root.style().remove_property(&property);
             Store::Local.remove(self.size);
         }
+        crate::control::app::app().touch();
     }
 }

@@ -8,7 +8,6 @@ use web_sys::KeyboardEvent;
 use self::path::Shown;
 use crate::control::app::app;
 use crate::control::browser;
-use crate::control::browser::site_storage::Store;
 use crate::control::language::translated;
 use crate::control::learn::learning::{self, learning};
 use crate::control::learn::learning_path;
@@ -20,9 +19,6 @@ use crate::views::share;
 
 /// What the dialog *Alter* offers.
 const ALTERATIONS: &str = "Change a nextIndex, cut a log, or let a removed leader step down early";
-
-/// The key under which the browser stores that the gallery was offered.
-const OFFERED: &str = "learn-offered";
 
 /// The button that shows or hides the gallery: in the top line, and among the tabs of a narrow window.
 #[component]
@@ -40,26 +36,18 @@ pub(crate) fn LearnButton() -> impl IntoView {
     }
 }
 
-/// Offers the gallery during the first visit, where the top line has room.
-#[component]
-pub(crate) fn LearnOffer() -> impl IntoView {
-    view! { <button class="learn-offer" on:click=act(open)>"New to Raft?"</button> }
-}
-
-/// Opens what the address names, or offers the gallery to a first visitor.
+/// Opens what the address names.
 pub(crate) fn start() {
     browser::on(&browser::window(), "storage", learning::reload_bookmarks);
     match learning::named_in_address() {
         Some(name) if name.is_empty() => open(),
         Some(name) => app().open_named_lesson(name),
         None if learning::linked_in_address().is_some() => app().open_lesson_link(),
-        None => set_offered(Store::Local.get(OFFERED).is_none()),
+        None => {}
     }
-    Store::Local.set(OFFERED, "yes");
 }
 
 pub(crate) fn open() {
-    set_offered(false);
     app().open_gallery();
     browser::focus("#gallery");
 }
@@ -77,14 +65,7 @@ pub(crate) fn close() {
 
 /// Moves the focus to the button *Learn* that is visible.
 pub(crate) fn focus_button() {
-    browser::focus(".places .learn");
     browser::focus(".top .learn");
-}
-
-fn set_offered(is_offered: bool) {
-    if let Some(page) = browser::find("#page") {
-        let _ = page.class_list().toggle_with_force("first-visit", is_offered);
-    }
 }
 
 /// The whole gallery.

@@ -1,5 +1,4 @@
-//! The panel of the open lesson. In the workbench, it stands above the console and the card. In the simple layout, it
-//! takes the place of the list of sentences.
+//! The panel of the open lesson. It takes the place of the list of sentences.
 
 mod double_click;
 mod hall;
@@ -21,7 +20,8 @@ use crate::control::app::app;
 use crate::control::learn::learning::{self, learning};
 use crate::control::learn::learning_path::name_after;
 use crate::state::learn::variant::Variant;
-use crate::views::common::widgets::{Flag, Item, Text, act, item, list, pressed, request};
+use crate::state::stage::player::Command;
+use crate::views::common::widgets::{Flag, Item, Text, act, flag, item, list, pressed, request, text};
 use crate::views::glossary::explained;
 
 /// The score of a solution, and its run as the Base64 characters of a link.
@@ -33,7 +33,6 @@ pub(crate) fn LessonPanel() -> impl IntoView {
     lights::follow();
     double_click::count_once();
     question::answer_by_click_on_ring();
-    let is_folded = RwSignal::new(false);
     let best = Memo::new(seen_best);
     let close = act(|| {
         app().learn(LearnRequest::Close);
@@ -46,14 +45,13 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                 <span class="num" hidden=lesson_flag(|view| view.about.steps == 1)>
                     {lesson_text(|view| format!("{} of {}", view.bookmark.step + 1, view.about.steps))}
                 </span>
-                <button class="fold" aria-label="Show the text of the lesson" aria-expanded=move || pressed(!is_folded.get())
-                    on:click=act(move || is_folded.update(|it| *it = !*it))></button>
                 <HallButton />
                 <button class="close" aria-label="Close the lesson" title="Your place is kept" on:click=close>"×"</button>
             </div>
             <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
                 <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
-                <div aria-live="polite">{list(Box::new(move || { let (_, best) = best.get(); with_lesson(|view| parts(view, best.as_ref())) }))}</div>
+                <div aria-live="polite" data-waits=flag(|app| app.tells_step())>{list(Box::new(move || { let (_, best) = best.get(); with_lesson(|view| parts(view, best.as_ref())) }))}</div>
+                <p class="how" hidden=flag(|app| !app.tells_step())>"First, watch what happens. The text follows."</p>
                 <p class="how lesson-features">
                     <span class="warn" data-word="ablated" hidden=lesson_flag(|view| view.is_live || !is_rule_off())>"rule off"</span>
                     <span data-word="extension">{lesson_text(extensions)}</span>
@@ -90,6 +88,7 @@ fn Foot() -> impl IntoView {
     let is_done = |view: &LessonView| view.bookmark.done.iter().any(|(step, _)| *step == view.bookmark.step);
     let emphasis = |is_next: bool| if is_next { "on" } else { "" }.to_owned();
     let next_name = move |view: &LessonView| match (is_last(view), is_done(view)) {
+        _ if app().tells_step() => "Show the text",
         (false, true) => "Next",
         (false, false) if is_asking(view) => "Show answer",
         (false, false) => "Skip",
@@ -98,6 +97,9 @@ fn Foot() -> impl IntoView {
         (true, _) => "Gallery",
     };
     let next = act(move || {
+        if app().tells_step() {
+            return go_on();
+        }
         let after = untrack(|| with_lesson(|view| is_last(view).then(|| name_after(&view.name))));
         match after {
             None => go_on(),
@@ -117,7 +119,7 @@ fn Foot() -> impl IntoView {
                 {lesson_text(|view| if view.is_elsewhere { "Return to step" } else { "Replay" }.to_owned())}
             </button>
             <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view) && !awaits_goal(view)) + if is_last(view) { " leaves" } else { "" }) on:click=next>
-                {lesson_text(move |view| next_name(view).to_owned())}
+                {text(move |_| with_lesson(next_name).to_owned())}
             </button>
         </div>
     }
@@ -190,9 +192,11 @@ fn is_asking(view: &LessonView) -> bool {
     view.open_question().is_some()
 }
 
-/// Shows the answer to the open question, or else the next step.
+/// Shows the text that waits, or the answer to the open question, or else the next step.
 fn go_on() {
-    if untrack(|| with_lesson(is_asking)) {
+    if app().tells_step() {
+        app().command(Command::Skip);
+    } else if untrack(|| with_lesson(is_asking)) {
         app().learn(LearnRequest::Answer(NO_ANSWER));
     } else {
         turn(1);

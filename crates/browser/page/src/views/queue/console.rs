@@ -11,18 +11,20 @@ use leptos::html::{Div, Input};
 use leptos::prelude::*;
 use node::command_line::{self, History};
 
+use super::all_queues::AllQueues;
 use super::load::Load;
 use super::queue_box::{self, MoreOperations, PushPop, QueueBox};
 use super::run_calls::RunCalls;
 use crate::control::app::{App, Caller, app};
 use crate::control::browser::site_storage::Store;
 use crate::control::browser::{self, wall_ms};
-use crate::control::layout::Layout;
 use crate::control::learn::learning::learning;
+use crate::state::folds::Part;
 use crate::state::glossary::words;
 use crate::state::queue::commands;
 use crate::state::queue::results::{LatestNews, ResultLine, sort_by_duration};
 use crate::state::why;
+use crate::views::common::folding::FoldButton;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, act, flag, text};
 use crate::views::keys;
@@ -146,26 +148,27 @@ pub(crate) fn Console() -> impl IntoView {
         None => "Tab completes, ↑ shows earlier lines".to_owned(),
     });
     view! {
-        <Load />
         <QueueBox source=Source::Page />
-        <Results at_end />
-        <RunCalls />
-        <UnderWay />
-        <div class="op-buttons" role="group" aria-label="Operations">
-            {Operation::HELP.iter().map(|help| view! {
-                <button title=format!("{} — {}", help.usage, help.help) on:click=act(move || put(example(help)))>{help.name}</button>
-            }).collect_view()}
-        </div>
+        <FoldButton part=Part::Queue title="All operations, their results, and a load" />
         <div class="cmd">
             <PushPop />
-            <input node_ref=input aria-label="Command" placeholder=text(|app| if app.is_simple() { "or type" } else { "push 1 42" }.to_owned()) autocomplete="off" autocapitalize="off"
+            <input node_ref=input aria-label="Command" placeholder="number or command" autocomplete="off" autocapitalize="off"
                 spellcheck="false" aria-describedby="command-hint"
                 on:input=widgets::on(move |event| line.set(event_target_value(&event))) on:keydown=widgets::on(on_key)
                 on:paste=widgets::on(paste) />
             {shown}
             <button class="run" on:click=act(run)>"Run"</button>
         </div>
+        <div class="op-buttons" role="group" aria-label="Operations">
+            {Operation::HELP.iter().map(|help| view! {
+                <button title=format!("{} — {}", help.usage, help.help) on:click=act(move || put(example(help)))>{help.name}</button>
+            }).collect_view()}
+        </div>
+        <div class="queue-lists"><AllQueues /><Load /></div>
+        <Results at_end />
         <MoreOperations />
+        <RunCalls />
+        <UnderWay />
         <p class="hint" id="command-hint">{hint}</p>
         <Completions line focus />
     }
@@ -209,8 +212,8 @@ fn run_next() {
 #[component]
 fn UnderWay() -> impl IntoView {
     let waiting = |app: &App| app.clients.borrow().waiting_since(wall_ms() - PATIENCE_MS);
-    // In the simple layout, it would stand below the queue of another run.
-    let is_elsewhere = |app: &App| app.is_simple() && app.shown_run() != page_protocol::LIVE;
+    // In the folded panel, it would stand below the queue of another run.
+    let is_elsewhere = |app: &App| !app.is_unfolded(Part::Queue) && app.shown_run() != page_protocol::LIVE;
     view! {
         <p class="under-way" role="status" hidden=flag(move |app| waiting(app) == 0 || is_elsewhere(app))>
             {text(move |app| format!("{} in progress: no answer yet", waiting(app)))}
@@ -252,10 +255,7 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     });
     let run = Memo::new(|_| {
         app().signals.changes.track();
-        app()
-            .shows_story()
-            .then(|| app().shown_run())
-            .filter(|run| *run != page_protocol::LIVE)
+        Some(app().shown_run()).filter(|run| *run != page_protocol::LIVE)
     });
     let last_of_other_cluster = Memo::new(move |before: Option<&Option<u64>>| {
         // A memo that is only tracked is never computed, and so never changes.
@@ -269,17 +269,17 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     let news = StoredValue::new(LatestNews::default());
     let lines = move || {
         let (mut lines, last_of_other_cluster) = (results.get(), last_of_other_cluster.get());
-        match app().signals.layout.get() {
+        match app().signals.unfolded.get().has(Part::Queue) {
             // Here the last result stands below the queue, so it must be about that queue.
-            Layout::Simple if is_earlier.get() => {
+            false if is_earlier.get() => {
                 lines.retain(|line| line.outcome.as_ref().is_some_and(|it| !it.ok && it.tries == 0))
             }
-            Layout::Simple => {
+            false => {
                 lines.retain(|line| Some(line.number) > last_of_other_cluster);
                 news.update_value(|news| news.put_last(&mut lines));
             }
-            Layout::Workbench if is_sorted.get() => sort_by_duration(&mut lines),
-            Layout::Workbench => {}
+            true if is_sorted.get() => sort_by_duration(&mut lines),
+            true => {}
         }
         lines
     };
@@ -294,10 +294,11 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
         }
     });
     // Shows the newest line, unless the person reads an older one.
-    let shown = Cell::new(0);
+    let shown = Cell::new((0, false));
     app().on_frame(move || {
         let state = results
             .with_untracked(|results| results.iter().filter(|line| line.outcome.is_some()).count() + 2 * results.len());
+        let state = (state, app().is_unfolded(Part::Queue));
         if let Some(list) = list.get_untracked().filter(|_| shown.replace(state) != state) {
             // By then, a scroll of this moment has been handled.
             browser::next_frame(move || {
@@ -323,8 +324,7 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
         </div>
         <div class="results num" role="log" aria-label="Results" tabindex="0" node_ref=list on:scroll=scrolled><ol>
             <li class="empty" hidden=flag(move |_| results.with(|results| !results.is_empty()))>
-                "This is a real Raft cluster. Each node runs by itself and has its own disk. Together, the nodes store queues of numbers. "
-                "Crash some of them: the queues keep working as long as a majority runs."
+                "Each operation gets a line here, with its answer and its time."
             </li>
             <li class="empty" hidden=flag(|app| app.signals.errors_removed.get() == 0)>
                 {text(|app| format!("{} older errors were removed", app.signals.errors_removed.get()))}
@@ -345,7 +345,10 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
             let class = if outcome.ok { "res-line ok" } else { "res-line err" };
             let mut meta = String::new();
             if outcome.tries > 0 {
-                meta = format!("{:.1} ms", outcome.virtual_ms);
+                meta = match outcome.virtual_ms {
+                    ms @ 1_000.0.. => format!("{:.1} s", ms / 1e3),
+                    ms => format!("{ms:.1} ms"),
+                };
             }
             if outcome.tries > 1 {
                 let leaders: Vec<String> = outcome.leaders.iter().map(u8::to_string).collect();
@@ -355,7 +358,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
                     leaders.join(", then ")
                 );
             }
-            let explained = explain_creation(&line).filter(|_| untrack(|| app().is_simple()));
+            let explained = explain_creation(&line).filter(|_| !app().is_unfolded(Part::Queue));
             (class, explained.unwrap_or_else(|| outcome.text.clone()), meta)
         }
     };

@@ -36,7 +36,7 @@ pub(crate) fn Load() -> impl IntoView {
         )
     };
     view! {
-        <details class="load">
+        <details class="load" name="queue-lists">
             <summary>"Load" <span class="num">{text(move |_| if running.get() { summary(&numbers.get()) } else { String::new() })}</span></summary>
             <div class="load-row">
                 {number(load::RATE, rate)}

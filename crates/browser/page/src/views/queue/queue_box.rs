@@ -1,4 +1,4 @@
-//! The queue in the simple layout: its items, and the buttons *Push* and *Pop*. They are part of the console.
+//! The queue: its items, and the buttons *Push* and *Pop*. They are part of the console.
 
 use std::cell::Cell;
 
@@ -12,6 +12,7 @@ use story::{Headline, Suggestion, headline};
 use crate::control::app::{Caller, app};
 use crate::control::browser;
 use crate::control::learn::learning::learning;
+use crate::state::folds::Part;
 use crate::state::stage::queue_items::{self, ShortCommand, Shown, short_command};
 use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
@@ -70,10 +71,9 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
         Some(qid) => format!("Queue {qid}"),
     });
     let items = list(Box::new(move || {
-        source.read(|screen| item_views(screen.queue().filter(|_| screen.is_simple()), None, PLACES))
+        source.read(|screen| item_views(screen.queue(), None, PLACES))
     }));
-    let has_several =
-        move |screen: &Screen| source.is_page() && screen.is_simple() && queue_items::queues(screen.cluster).len() > 1;
+    let has_several = move |screen: &Screen| source.is_page() && queue_items::queues(screen.cluster).len() > 1;
     let choices = list(Box::new(move || {
         source.read(|screen| {
             let all = queue_items::queues(screen.cluster)
@@ -92,9 +92,17 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
         <div class="queue-box">
             <h3 hidden=source.flag(has_several)>{title}</h3>
             <select aria-label="The queue" hidden=source.flag(move |screen| !has_several(screen)) on:change=choose>{choices}</select>
-            <div class="queue-items" hidden=source.flag(is_gone)>{items}</div>
+            <div class="queue-items" hidden=source.flag(is_gone) on:click=widgets::on(move |event| if source.is_page() { show_all(&event) })>{items}</div>
             <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has it in memory. The logs will rebuild it."</p>
         </div>
+    }
+}
+
+/// Lists the items that a click on their number asks for.
+fn show_all(event: &web_sys::MouseEvent) {
+    if event_target::<web_sys::Element>(event).class_list().contains("more") {
+        app().unfold(Part::Queue, true);
+        browser::find(".all-queues").map(|list| list.set_attribute("open", ""));
     }
 }
 
@@ -108,7 +116,7 @@ fn choice(qid: QueueId) -> Item {
 #[component]
 pub(crate) fn PushPop() -> impl IntoView {
     let class = text(|app| {
-        let is_free = app.is_simple() && learning().lesson.read().is_none();
+        let is_free = learning().lesson.read().is_none();
         let is_next = is_free && app.stage_suggestion() == Some(Suggestion::Push);
         if is_next { "quick next" } else { "quick" }.to_owned()
     });
@@ -164,11 +172,17 @@ pub(crate) fn is_own_label(label: Label) -> bool {
     (LABEL.0..NEXT_LABEL.get().0).contains(&label.0)
 }
 
-/// Runs a line that a person has typed. In the simple layout, it may leave out the id of the shown queue.
+/// Runs a line that a person has typed. It may leave out the id of the shown queue.
 pub(crate) fn enter(line: &str) {
     let app = app();
-    match short_command(line).filter(|_| app.is_simple()) {
+    match short_command(line) {
         Some(command) => run(command),
+        // The error then says what an item is, and not that "1e155" is no operation.
+        None if queue_items::is_meant_as_item(line) => app.enter(
+            &format!("push {} {line}", Source::Page.peek(shown_qid).unwrap_or(QueueId(1))),
+            Caller::Person,
+            |_| {},
+        ),
         None => app.enter(line, Caller::Person, |_| {}),
     }
 }

@@ -53,12 +53,12 @@ pub(crate) fn add(goal: Standing) {
     app().report(app().next_node().map(|id| change(id, goal)));
 }
 
-/// The buttons in the corners of the ring.
+/// The buttons that add a node.
 #[component]
 pub(crate) fn AddButtons() -> impl IntoView {
     let is_refused = || challenge_refuses(&[ActionKind::Members]);
     view! {
-        <button class="add-node on" data-do="add-node" title="Start another node. It catches up, and then votes."
+        <button class="add-node" data-do="add-node" title="Start another node. It catches up, and then votes."
             hidden=is_refused on:click=act(|| add(Standing::Voter))>"Add node"</button>
         <button class="add-node as-learner" data-do="add-learner" title="Start a node that receives the log, but does not vote."
             hidden=is_refused on:click=act(|| add(Standing::Learner))>"Add learner"</button>

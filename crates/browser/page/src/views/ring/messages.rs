@@ -1,10 +1,10 @@
-//! Draws the messages on the ring: as dots in the workbench, and with a word in the simple layout.
+//! Draws the messages on the ring: as pills with a word, or as dots.
 
 use std::cell::{Cell, RefCell};
 use std::f64::consts::TAU;
 
 use js_sys::Math;
-use raft_core::{Instant, NodeId};
+use raft_core::Instant;
 use story::cluster::Cluster;
 use story::flights::Flight;
 use story::message_words::{Meaning, meaning};
@@ -20,12 +20,8 @@ use crate::views::common::canvas::{self, Palette};
 
 /// The most messages that are drawn at once.
 const FLIGHTS_SHOWN_MAX: usize = 300;
-/// The most messages with a label, and the smallest width of the ring for labels, in pixels. Labels never overlap.
+/// With more pills than this, equal ones of a sender become dots.
 const LABELS_MAX: usize = 14;
-const LABELS_FROM_PX: f64 = 200.0;
-/// The approximate size of a label, in pixels.
-const LABEL_PX: (f64, f64) = (52.0, 11.0);
-
 /// The smallest size of a word, in pixels, and its size as a part of the stage's width.
 const WORD_PX_MIN: f64 = 14.0;
 const WORD_SIZE: f64 = 0.023;
@@ -46,27 +42,24 @@ type Point = (f64, f64);
 /// The ways between the nodes.
 struct Ways {
     count: usize,
-    is_simple: bool,
     walls: Vec<Group>,
 }
 
 impl Ways {
-    fn new(is_simple: bool, cluster: &Cluster) -> Ways {
+    fn new(cluster: &Cluster) -> Ways {
         let count = cluster.nodes().count();
-        let sides = if is_simple { cluster.sides() } else { Vec::new() };
+        let sides = cluster.sides();
         Ways {
             count,
-            is_simple,
             walls: walled_groups(&sides, count),
         }
     }
 
-    /// Returns how much of the distance between two centres a way leaves out at each end. In the simple layout, it leads
+    /// Returns how much of the distance between two centres a way leaves out at each end. It leads
     /// from edge to edge, so that no node hides the word.
     fn edge(&self, flight: &Flight) -> f64 {
         let ((x0, y0), (x1, y1)) = (centre_of(flight.id.from, self.count), centre_of(flight.to, self.count));
-        let edge = (1.55 * node_radius(self.count) / Math::hypot(x1 - x0, y1 - y0)).min(0.42);
-        if self.is_simple { edge } else { 0.0 }
+        (1.55 * node_radius(self.count) / Math::hypot(x1 - x0, y1 - y0)).min(0.42)
     }
 
     /// Returns the part of its way after which a message meets a wall.
@@ -109,7 +102,7 @@ pub(crate) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
     }
     let app = app();
     let cluster = app.shown();
-    let (now, ways) = (DRAWN.get(), Ways::new(app.is_simple(), &cluster));
+    let (now, ways) = (DRAWN.get(), Ways::new(&cluster));
     let flying = cluster
         .flights
         .between(now, now)
@@ -135,10 +128,7 @@ struct Sheet<'a> {
 /// Draws the messages that are in flight.
 pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, picture: &Picture, width: f64) {
     let Picture {
-        cluster,
-        flying: (before, now),
-        is_simple,
-        ..
+        cluster, flying: now, ..
     } = *picture;
     let count = cluster.nodes().count();
     let lit = picture
@@ -146,7 +136,7 @@ pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, pictu
         .filter(|(flight, _)| flight.sent <= now && now < flight.ends);
     let flying = cluster
         .flights
-        .between(before, now)
+        .between(now, now)
         .filter(|flight| flight.ends > flight.sent && lit.is_none_or(|(lit, _)| lit.id != flight.id))
         .filter(|flight| !picture.is_calm || flight.is_held())
         // Server processes can have peers that the page does not show.
@@ -156,14 +146,11 @@ pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, pictu
         context,
         palette,
         width,
-        ways: Ways::new(is_simple, cluster),
+        ways: Ways::new(cluster),
         now,
     };
     PILLS.take();
-    let mut flying: Vec<&Flight> = flying.collect();
-    if !is_simple {
-        sheet.dots_with_labels(flying.drain(..));
-    }
+    let flying: Vec<&Flight> = flying.collect();
     match PAINT_WORDS.get() {
         Some(paint) => paint(&sheet, picture, &flying, lit.map(|(flight, word)| (flight, &**word))),
         None => flying.iter().for_each(|flight| sheet.dot(flight, 1.0)),
@@ -262,39 +249,6 @@ impl Sheet<'_> {
         let _ = context.arc(x, y, size, 0.0, TAU);
         context.fill();
         context.stroke();
-    }
-
-    fn dots_with_labels<'a>(&self, flying: impl Iterator<Item = &'a Flight>) {
-        let (context, width) = (self.context, self.width);
-        let mut labels: Vec<(f64, f64, String)> = Vec::new();
-        for flight in flying {
-            self.dot(flight, if flight.is_heartbeat() { 0.6 } else { 1.0 });
-            let (part, is_lost) = self.ways.progress(flight, self.now);
-            let (x, y) = self.at(flight, part);
-            // There are texts below the nodes.
-            let is_aside = || {
-                (1..=self.ways.count as u8).all(|id| {
-                    let (node_x, node_y) = centre_of(NodeId(id), self.ways.count);
-                    (x - node_x * width).abs() > 0.2 * width || (y - node_y * width).abs() > 0.13 * width
-                })
-            };
-            let is_free =
-                |(at_x, at_y, _): &(f64, f64, _)| (x - at_x).abs() > LABEL_PX.0 || (y - at_y).abs() > LABEL_PX.1;
-            let has_room = width > LABELS_FROM_PX && labels.len() < LABELS_MAX && labels.iter().all(is_free);
-            if has_room && part < 1.0 && !is_lost && is_aside() {
-                labels.push((x, y, translated(&flight.label())));
-            }
-        }
-        context.set_font("10.5px system-ui, sans-serif");
-        context.set_fill_style_str(&self.palette.dim);
-        // The outline keeps the links out of the letters.
-        context.set_stroke_style_str(&self.palette.panel);
-        context.set_line_width(4.0);
-        for (x, y, label) in labels {
-            let (x, y) = (x + self.dot_radius() + 4.0, y + 4.0);
-            let _ = context.stroke_text(&label, x, y);
-            let _ = context.fill_text(&label, x, y);
-        }
     }
 
     /// Draws where a message comes from.

@@ -40,7 +40,7 @@ fn paint_with(context: &CanvasRenderingContext2d, picture: &Picture, width: f64,
     let count = cluster.nodes().count();
     context.set_line_cap("round");
     if count <= DRAWN_MAX {
-        paint_links(context, palette, picture.is_simple, cluster, width);
+        paint_links(context, palette, cluster, width);
     }
     paint_timers(context, palette, picture, width);
     for node in cluster.nodes().filter(|_| !has_buttons && count <= DRAWN_MAX) {
@@ -64,15 +64,15 @@ fn centre(id: NodeId, count: usize, width: f64) -> (f64, f64) {
     (x * width, y * width)
 }
 
-/// Draws the links. In the simple layout, those between the leader and its followers have its colour.
-fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, is_simple: bool, cluster: &Cluster, width: f64) {
+/// Draws the links. Those between the leader and its followers have its colour.
+fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, cluster: &Cluster, width: f64) {
     let count = cluster.nodes().count();
     let follows = |node: &Node, leader: &Node| {
         let known = node.status.as_ref().and_then(|status| status.leader);
         leader.role() == Some(Role::Leader) && known == Some(leader.id) && node.term() == leader.term()
     };
     // No line crosses a wall.
-    let sides = if is_simple { cluster.sides() } else { Vec::new() };
+    let sides = cluster.sides();
     let are_apart = |one: &Node, other: &Node| {
         (sides.iter()).any(|side| side.nodes.contains(&one.id) != side.nodes.contains(&other.id))
     };
@@ -81,9 +81,9 @@ fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, is_simple:
         for other in linked().filter(|other| other.id > one.id && !are_apart(one, other)) {
             let (colour, alpha, line_px, dashes): (&str, _, _, &[f64]) = if !cluster.are_linked(one.id, other.id) {
                 (&palette.faint, 1.0, 1.4, &[3.0, 6.0])
-            } else if is_simple && !(one.runs() && other.runs()) {
+            } else if !(one.runs() && other.runs()) {
                 (&palette.faint, 0.4, 1.4, &[0.5, 7.0])
-            } else if is_simple && (follows(one, other) || follows(other, one)) {
+            } else if follows(one, other) || follows(other, one) {
                 (palette.term(one.term()), 0.45, 2.5, &[])
             } else {
                 (&palette.faint, if count > 9 { 0.28 } else { 0.42 }, 1.4, &[])
@@ -108,8 +108,7 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, picture: 
     let (count, scale) = (cluster.nodes().count(), timer_scale(cluster, picture.timeout_max));
     let (gap, line_px) = match count {
         _ if count > DRAWN_MAX => (0.4 * node_radius(count), 1.5),
-        _ if picture.is_simple => (0.19 * node_radius(count), (0.13 * node_radius(count) * width).max(2.5)),
-        _ => (0.016, 3.0),
+        _ => (0.19 * node_radius(count), (0.13 * node_radius(count) * width).max(2.5)),
     };
     let radius = (node_radius(count) + gap) * width;
     context.set_line_width(line_px);

@@ -9,8 +9,6 @@ use story::flights::Flight;
 
 use crate::control::app::App;
 
-/// A frame also shows the messages that flew since the last frame, but at most this much earlier.
-const GAP_MAX: Duration = Duration::from_millis(60);
 /// Messages are drawn this much later than they fly, in wall milliseconds, because the reports of their senders need
 /// time to arrive.
 const LAG_MS: f64 = 40.0;
@@ -25,9 +23,8 @@ pub(crate) struct Picture<'a> {
     pub(crate) cluster: &'a Cluster,
     /// The instant of the timers.
     pub(crate) now: Instant,
-    /// It has the messages that fly between these instants, at their places of the second.
-    pub(crate) flying: (Instant, Instant),
-    pub(crate) is_simple: bool,
+    /// The instant of the messages.
+    pub(crate) flying: Instant,
     /// Whether it leaves out messages and timers.
     pub(crate) is_calm: bool,
     /// The longest election timeout.
@@ -44,15 +41,11 @@ pub(super) fn of_page(app: &App, paint: impl FnOnce(&Picture)) {
     let is_late = !(app.is_time_stopped() || app.shows_past() || app.slowed().is_some());
     let (now, lag_us) = (app.shown_at(), if is_late { LAG_MS * app.rate() * 1000.0 } else { 0.0 });
     let drawn = Instant(now.0.saturating_sub(lag_us as u64));
-    // A message that flew between two frames appears in one of them.
-    let before = DRAWN
-        .replace(drawn)
-        .clamp(Instant(drawn.0.saturating_sub(GAP_MAX.0)), drawn);
+    DRAWN.set(drawn);
     paint(&Picture {
         cluster: &app.shown(),
         now,
-        flying: (if app.is_simple() { drawn } else { before }, drawn),
-        is_simple: app.is_simple(),
+        flying: drawn,
         is_calm: app.is_calm(),
         timeout_max: Duration::from_millis(app.signals.settings.with_untracked(|settings| settings.election_ms.1)),
         read_since: app.read_since(),

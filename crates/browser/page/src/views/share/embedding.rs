@@ -8,19 +8,18 @@ use crate::control::app::{app, copy_link};
 use crate::control::learn::learning::{self, learning};
 use crate::control::{browser, stored_settings};
 use crate::views::common::dialog;
-use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{self, act, text};
 
 /// The id of the dialog.
 const DIALOG: &str = "embed-dialog";
 
-/// What a frame can show: its word in the address, its name, its tab in a narrow window, and a good height in pixels.
-const PARTS: [(&str, &str, PanelTab, u32); 5] = [
-    ("cluster", "Cluster", PanelTab::Cluster, 480),
-    ("logs", "Logs", PanelTab::Logs, 440),
-    ("timeline", "Timeline", PanelTab::Time, 560),
-    ("console", "Console", PanelTab::Console, 480),
-    ("lesson", "Lesson", PanelTab::Cluster, 780),
+/// What a frame can show: its word in the address, its name, and a good height in pixels.
+const PARTS: [(&str, &str, u32); 5] = [
+    ("cluster", "Cluster", 480),
+    ("logs", "Logs", 440),
+    ("timeline", "Timeline", 560),
+    ("console", "Console", 480),
+    ("lesson", "Lesson", 780),
 ];
 
 /// Applies the setting `embed` of the address.
@@ -28,10 +27,20 @@ pub(crate) fn start() {
     let part = PARTS
         .into_iter()
         .find(|(word, ..)| stored_settings::address_says("embed", word));
-    if let (Some((word, _, tab, _)), Some(page)) = (part, browser::find("#page")) {
+    if let (Some((word, ..)), Some(page)) = (part, browser::find("#page")) {
         let _ = page.set_attribute("data-embed", word);
-        panel_tabs::show(tab);
+        if word == "logs" {
+            // This frame shows the queues below the logs.
+            browser::find(".all-queues").map(|list| list.set_attribute("open", ""));
+        }
     }
+}
+
+/// Reports whether the address asks for a frame without the timeline.
+pub(crate) fn has_no_timeline() -> bool {
+    ["cluster", "logs", "console"]
+        .iter()
+        .any(|word| stored_settings::address_says("embed", word))
 }
 
 /// The link from a frame to the whole page.
@@ -76,7 +85,7 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
         part.unwrap_or(PARTS[if has_lesson() { PARTS.len() - 1 } else { 0 }])
     };
     let code = move || {
-        let (word, _, _, height) = chosen();
+        let (word, _, height) = chosen();
         // The browser has encoded quotation marks and angle brackets in the address.
         let address = address_of(Some(word)).replace('&', "&amp;");
         format!(r#"<iframe src="{address}" title="FTQueue" width="100%" height="{height}"></iframe>"#)

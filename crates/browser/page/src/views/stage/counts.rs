@@ -19,7 +19,7 @@ use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
 /// What a count must not cover.
 const TAKEN: &str = ".node, .node-term, .node-caption, .node-more, .side-size, .you, .tickets, .you-says";
 /// The buttons in the corners of the panel.
-const CORNERS: &str = ".cluster > button, .cluster > h2 > *, .ring-foot, .add-node";
+pub(super) const CORNERS: &str = ".cluster > button, .tools > *, .ring-foot";
 /// The gap around a count, as a part of a node's radius. It clears the light around a node, and in a small ring the arc of the timer.
 const GAP: f64 = 0.55;
 const SMALL_GAP: f64 = 0.22;
@@ -63,7 +63,7 @@ pub(crate) fn Counts(source: Source) -> impl IntoView {
 
 fn shown(screen: &Screen) -> Vec<Shown> {
     let cluster = screen.cluster;
-    if !screen.is_simple() || cluster.nodes().count() > DRAWN_MAX {
+    if cluster.nodes().count() > DRAWN_MAX {
         return Vec::new();
     }
     // At full speed a count would only flicker, unless its leader is stuck.

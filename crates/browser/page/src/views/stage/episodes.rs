@@ -1,4 +1,4 @@
-//! The timeline of the simple layout: a title for each episode, and below it the lanes. A click replays an episode, and
+//! The folded timeline: a title for each episode, and below it the lanes. A click replays an episode, and
 //! a drag shows any instant. While a lesson asks for an instant, the timeline shows only the offered time, unfolded.
 //!
 //! The lanes lie on the slider of [`crate::views::timeline`], which keeps its keys and its spoken value.
@@ -17,6 +17,7 @@ use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::language::translated;
 use crate::control::learn::learning::learning;
+use crate::state::folds::Part;
 use crate::state::stage::folded_axis::{FoldedAxis, Span};
 use crate::state::stage::player::Command;
 use crate::views::common::widgets::{self, Item, act, clock, flag, item, list};
@@ -29,6 +30,8 @@ const TITLE_FONT: &str = "650 15px system-ui, sans-serif";
 const TITLE_GAP_PX: f64 = 20.0;
 /// The room for the word "now" after the end of the axis, in pixels.
 const NOW_PX: f64 = 64.0;
+/// The room of the button *More* at the end of the titles, in pixels.
+const FOLD_BUTTON_PX: i32 = 76;
 /// The same for a time in seconds.
 const CLOCK_PX: f64 = 80.0;
 /// A pointer that moves further than this drags, in pixels.
@@ -56,7 +59,11 @@ pub(crate) fn Episodes() -> impl IntoView {
     }));
     let (width, followed) = (Cell::new(0), Cell::new((0.0, 0)));
     app().on_frame(move || {
-        if let Some((canvas, body)) = canvas.get_untracked().zip(body()).filter(|_| app().is_simple()) {
+        if let Some((canvas, body)) = canvas
+            .get_untracked()
+            .zip(body())
+            .filter(|_| !app().is_unfolded(Part::Timeline))
+        {
             draw(&canvas, &body, &width, &followed);
         }
     });
@@ -200,7 +207,7 @@ fn scroll_sideways(event: WheelEvent) {
 fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, followed: &Cell<(f64, i32)>) {
     let app = app();
     let axis = axis(&app);
-    let end = axis.end().max(axis.title_end() - NOW_PX);
+    let end = axis.end().max(axis.title_end() + f64::from(FOLD_BUTTON_PX) - NOW_PX);
     let needed = (end + NOW_PX) as i32;
     if width.replace(needed) != needed {
         let _ = body.style().set_property("--axis-px", &format!("{needed}px"));
@@ -223,7 +230,10 @@ fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, follo
 
 /// Marks the titles that an edge of the timeline would cut.
 fn hide_cut_titles(body: &HtmlElement) {
-    let (left, right) = (body.scroll_left(), body.scroll_left() + body.client_width());
+    let (left, right) = (
+        body.scroll_left(),
+        body.scroll_left() + body.client_width() - FOLD_BUTTON_PX,
+    );
     let mut next = browser::find(".episode-titles button");
     while let Some(title) = next {
         let is_cut = title.offset_left() < left || title.offset_left() + title.offset_width() > right;

@@ -6,6 +6,7 @@ use story::viewpoint::Viewpoint;
 use story::{Claim, Suggestion, headline};
 
 use crate::control::app::App;
+use crate::state::ring::availability::availability;
 use crate::state::why::of_headline;
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::text;
@@ -21,6 +22,8 @@ struct Said {
     /// Whether the detail describes the network. Such a detail stays where space is short.
     is_about_network: bool,
     question: String,
+    /// How many voters run, and how many are needed.
+    numbers: String,
 }
 
 /// The headline and its detail.
@@ -29,7 +32,7 @@ pub(crate) fn Headline(source: Source) -> impl IntoView {
     let now = Memo::new(move |_| source.watch(said));
     let part = move |part: fn(&Said) -> &str| text(move |_| part(&now.read()).to_owned());
     view! {
-        <p class="headline" data-why=part(|it| &it.question)>
+        <p class="headline" title=part(|it| &it.numbers) data-why=part(|it| &it.question)>
             <b>{part(|it| &it.state)}</b>" "<span class=part(|it| if it.is_about_network { "network" } else { "" })>{part(|it| &it.detail)}</span>
         </p>
     }
@@ -39,7 +42,7 @@ pub(crate) fn Headline(source: Source) -> impl IntoView {
 pub(super) fn is_first_screen(app: &App) -> bool {
     let cluster = app.shown();
     let is_whole = || cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
-    !app.has_person_acted() && !app.shows_past() && is_whole()
+    app.is_untouched() && is_whole()
 }
 
 /// Returns why the nodes elect no leader, if the page was opened with a network that is too slow.
@@ -55,9 +58,6 @@ pub(super) fn slow_start(app: &App) -> Option<Claim> {
 }
 
 fn said(screen: &Screen) -> Said {
-    if !screen.is_simple() {
-        return Said::default();
-    }
     let (cluster, network) = (screen.cluster, bad_network(&screen.viewpoint()));
     let headline = headline(cluster);
     let (state, detail) = match (screen.page().is_some_and(is_first_screen), cluster.are_processes()) {
@@ -70,6 +70,7 @@ fn said(screen: &Screen) -> Said {
         is_about_network: network.is_some(),
         detail: network.unwrap_or(detail),
         question: of_headline(&headline),
+        numbers: availability(cluster).text,
     }
 }
 

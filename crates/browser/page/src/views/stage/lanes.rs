@@ -1,4 +1,4 @@
-//! Draws the lanes of the simple timeline: one for each node, with the messages of each episode.
+//! Draws the lanes of the folded timeline: one for each node, with the messages of each episode.
 
 use std::f64::consts::TAU;
 
@@ -8,6 +8,7 @@ use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use crate::control::app::App;
 use crate::control::language::translated;
+use crate::state::stage::cut_times::cut_times;
 use crate::state::stage::folded_axis::FoldedAxis;
 use crate::views::common::canvas::{self, Palette};
 
@@ -52,6 +53,9 @@ pub(super) fn paint(
         let _ = context.translate(-left, 0.0);
         context.set_font(FONT);
         context.set_text_align("center");
+        for (from, until) in cut_times(&app.shown_journal(), now) {
+            sheet.band(from, until);
+        }
         for id in &nodes {
             sheet.lane(&lanes, *id);
         }
@@ -87,6 +91,16 @@ impl Sheet<'_> {
     fn cross(&self, colour: &str, (x, y): (f64, f64), size: f64) {
         self.stroke(colour, 1.8, (x - size, y - size), (x + size, y + size));
         self.stroke(colour, 1.8, (x - size, y + size), (x + size, y - size));
+    }
+
+    /// Draws the time of a cut behind the lanes.
+    fn band(&self, from: Instant, until: Instant) {
+        let left = self.axis.x(from);
+        self.context.set_fill_style_str(&self.palette.bad);
+        self.context.set_global_alpha(0.1);
+        self.context
+            .fill_rect(left, 0.0, self.axis.x(until) - left, self.height);
+        self.context.set_global_alpha(1.0);
     }
 
     /// Draws a thin line while a node runs, a thick one while it leads, and a cross where it stops.

@@ -4,11 +4,17 @@ use std::ops::RangeInclusive;
 
 use leptos::html::{Div, Span};
 use leptos::prelude::*;
-use page_protocol::Area;
+use page_protocol::{Area, Request, ViewRequest};
 use raft_core::{LogIndex, NodeId, Role, Term};
 use story::cluster::Node;
 use wasm_bindgen::JsCast;
 
+use super::log_tools::{self, Scroll};
+use crate::control::app::app;
+use crate::state::folds::Part;
+use crate::state::glossary::words;
+use crate::state::logs::entry::summary;
+use crate::views::common::log_terms;
 use crate::views::common::screen::{Screen, Source};
 
 use crate::state::inside::selection::Selection;
@@ -33,16 +39,8 @@ type Table = Memo<log_table::LogTable>;
 /// The table.
 #[component]
 pub(crate) fn LogTable(source: Source) -> impl IntoView {
-    let is_shown = |screen: &Screen| screen.is_simple() && screen.cluster.nodes().count() <= DRAWN_MAX;
-    let detail = Memo::new(
-        move |_| match source.peek(|screen| screen.lesson(|view| view.lights.area)) {
-            // A card names entries by their indexes.
-            None if source.is_page() && asking::is_card_open() => Detail::Indexes,
-            None => Detail::Plain,
-            Some(Some(Area::Terms)) => Detail::Terms,
-            Some(_) => Detail::Indexes,
-        },
-    );
+    let is_shown = |screen: &Screen| screen.is_unfolded(Part::Logs) || screen.cluster.nodes().count() <= DRAWN_MAX;
+    let (detail, scroll) = (Memo::new(move |_| source.read(detail_of)), Scroll::default());
     let (terms, room) = (NodeRef::<Span>::new(), RwSignal::new(0));
     terms.on_load(|terms| canvas::watch_size(&terms));
     source.on_frame(Box::new(move || {
@@ -57,13 +55,18 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
     follow_lit_row(source, scroller);
     let table = Memo::new(move |_| {
         source.read(|screen| {
-            if is_shown(screen) {
+            if screen.is_unfolded(Part::Logs) && scroll.has_left_end() {
+                log_table::log_table_until(screen.cluster, room.get(), detail.get(), scroll.until())
+            } else if is_shown(screen) {
                 log_table(screen.cluster, room.get(), detail.get())
             } else {
                 log_table::LogTable::default()
             }
         })
     });
+    if source.is_page() {
+        follow_card(table, scroll);
+    }
     let headings = list(Box::new(move || {
         table.read().terms.iter().enumerate().map(heading).collect()
     }));
@@ -79,34 +82,66 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
     let rows = list(Box::new(move || {
         let ids: Vec<NodeId> = table.read().rows.iter().map(|row| row.id).collect();
         ids.into_iter()
-            .map(|id| item(id.0.to_string(), move || row(source, table, id)))
+            .map(|id| item(id.0.to_string(), move || row(source, table, scroll, id)))
             .collect()
     }));
-    let is_early = move |screen: &Screen| {
-        detail.get() == Detail::Plain
-            && screen
-                .page()
-                .is_some_and(|page| !page.has_person_acted() && !page.shows_past())
-    };
+    let is_early =
+        move |screen: &Screen| detail.get() == Detail::Plain && screen.page().is_some_and(|page| page.is_untouched());
     view! {
-        <section class="log-table" data-terms=flag(move |_| detail.get() == Detail::Terms) aria-label="Each node’s log" tabindex="-1" hidden=source.flag(move |screen| !is_shown(screen))
-            style:--fold=text(move |_| table.read().fold_width.to_string())>
+        <section class="log-table" data-terms=flag(move |_| detail.get() == Detail::Terms) aria-label="Each node’s log" tabindex="-1" data-marks="log entry no-op session snapshot configuration" style:--fold=text(move |_| table.read().fold_width.to_string())>
             <div class="log-head">
                 <h3>"Each node’s log"</h3>
-                <p hidden=source.flag(is_early)>
-                    <span><i class="firm"></i>"committed"</span><span><i></i>"not yet"</span>
-                </p>
+                {source.is_page().then(log_tools::buttons)}
             </div>
+            <p class="sr-only">{source.text(|screen| if screen.is_unfolded(Part::Logs) { summary(screen.cluster) } else { String::new() })}</p>
             <div class="log-row terms" aria-hidden="true">
                 <b></b><span class="entries" node_ref=terms>{headings}</span>
+                <span class="progress"><span data-word="match">"match"</span><span data-word="next">"next"</span></span>
                 <span class="own-queue" hidden=source.flag(|screen| screen.queue().is_none())>"its queue"</span>
             </div>
             <div class="log-row terms indexes" aria-hidden="true" hidden=flag(move |_| detail.get() == Detail::Plain)>
                 <b>"#"</b><span class="entries">{indexes}</span>
             </div>
-            <div class="log-rows" node_ref=scroller>{rows}</div>
+            <div class="log-rows" node_ref=scroller tabindex=source.text(|screen| if screen.is_unfolded(Part::Logs) { "0" } else { "-1" }.to_owned()) role="group" aria-label="Logs"
+                on:wheel=widgets::on(move |event| if source.is_page() { scroll.turn(&event) })>{rows}</div>
+            <div class="log-foot">
+                <p class="log-key" hidden=source.flag(is_early)>
+                    <span data-word="committed"><i class="firm"></i>"committed"</span><span data-word="uncommitted"><i></i>"not yet"</span>
+                    <span data-word="no-op"><i class="no-op"></i>"new leader"</span><span data-word="configuration"><i class="new-members"></i>"members"</span>
+                    <span data-word="session"><i class="set-up"></i>"preparation"</span>
+                </p>
+                {source.is_page().then(|| log_tools::slider(scroll))}
+            </div>
         </section>
     }
+}
+
+fn detail_of(screen: &Screen) -> Detail {
+    let (area, is_unfolded) = (screen.lesson(|view| view.lights.area), screen.is_unfolded(Part::Logs));
+    match area {
+        _ if is_unfolded && log_terms::are_shown() => Detail::Terms,
+        _ if is_unfolded => Detail::Words,
+        Some(Some(Area::Terms)) => Detail::Terms,
+        Some(_) => Detail::Indexes,
+        // A card names entries by their indexes.
+        None if screen.page().is_some() && asking::is_card_open() => Detail::Indexes,
+        None => Detail::Plain,
+    }
+}
+
+/// Scrolls to the entry of a card if that is out of view, and back to the end when another run is shown.
+fn follow_card(table: Table, scroll: Scroll) {
+    Effect::new(move || {
+        if let Selection::Entry(_, index) = app().signals.selected.get()
+            && app().is_unfolded(Part::Logs)
+            && !app().shows_lesson()
+            && table.read_untracked().indexes.iter().all(|(shown, _)| *shown != index)
+        {
+            scroll.go_to(index);
+        }
+    });
+    let run = Memo::new(|_| Source::Page.read(|_| app().shown_run()));
+    Effect::new(move || run.with(|_| scroll.follow_newest()));
 }
 
 /// Scrolls the lit row into view when another is lit, or the room changes. In between, a person can scroll freely.
@@ -151,7 +186,7 @@ fn heading((position, (terms, width)): (usize, &(Vec<Term>, u32))) -> Item {
     )
 }
 
-fn row(source: Source, table: Table, id: NodeId) -> impl IntoView {
+fn row(source: Source, table: Table, scroll: Scroll, id: NodeId) -> impl IntoView {
     let follow = move |look: fn(&Screen, &Node, &log_table::Row) -> Vec<Item>| {
         list(Box::new(move || {
             source.read(|screen| {
@@ -173,9 +208,10 @@ fn row(source: Source, table: Table, id: NodeId) -> impl IntoView {
     let question: Text = Box::new(move || source.read(|screen| newest_item(screen, id)));
     view! {
         <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()
-            on:click=widgets::on(move |event| if source.is_page() { open_card(id, &event) })>
+            on:click=widgets::on(move |event| if source.is_page() { open_card(id, scroll, &event) })>
             <b aria-hidden="true">{id.0.to_string()}</b>
             <span class="entries" role="img" aria-label=source.text(move |screen| describe_log(screen, id))>{follow(entries)}</span>
+            {source.is_page().then(|| log_tools::progress(id))}
             <span class="own-queue" data-why=question>{follow(own_items)}</span>
         </div>
     }
@@ -197,7 +233,7 @@ view! { <i class="earlier" title="Earlier entries" data-index=last.to_string() d
         .cells
         .iter()
         .filter(|it| it.index > base)
-        .map(|it| cell(node, it, of_lesson == Some((it.index, it.term))));
+        .map(|it| cell(screen, node, it, of_lesson == Some((it.index, it.term))));
     snapshot.into_iter().chain(fold).chain(cells).collect()
 }
 
@@ -212,11 +248,19 @@ fn is_meant(id: NodeId, indexes: RangeInclusive<u64>) -> Flag {
     })
 }
 
-/// Opens the card of the entry that was clicked, or else that of its node.
-fn open_card(id: NodeId, event: &web_sys::MouseEvent) {
+/// Opens the card of the entry that was clicked, or else that of its node. The number of earlier entries leads to these.
+fn open_card(id: NodeId, scroll: Scroll, event: &web_sys::MouseEvent) {
     let index = event_target::<web_sys::Element>(event)
         .get_attribute("data-index")
         .and_then(|index| index.parse().ok());
+    if let Some(index) = index.filter(|_| event_target::<web_sys::Element>(event).class_list().contains("earlier")) {
+        app().unfold(Part::Logs, true);
+        return scroll.go_to(LogIndex(index));
+    }
+    if let Some(index) = index.filter(|_| app().is_unfolded(Part::Timeline)) {
+        // The timeline lights the entry's way through the nodes.
+        app().request(Request::View(ViewRequest::Light(LogIndex(index))));
+    }
     asking::open_card(index.map_or(Selection::Node(id), |index| Selection::Entry(id, LogIndex(index))));
 }
 
@@ -241,13 +285,14 @@ fn describe_log(screen: &Screen, id: NodeId) -> String {
     format!("Entries in its log: {last}")
 }
 
-fn cell(node: &Node, cell: &Cell, is_lit: bool) -> Item {
+fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
     let term = cell.term.unwrap_or_default().0.to_string();
     let (kind, sign, title) = match &cell.content {
         Content::Term(_) => ("", &*term, "The term of this entry"),
         Content::InSnapshot => ("set-up", "", "An old entry, kept only as its result"),
         Content::SetUp => ("set-up", "", "An entry that prepares a client or a queue"),
         Content::NoOp => ("no-op", "", "The first entry of a new leader"),
+        Content::Word(word) => ("worded", &**word, ""),
         Content::Blank => ("", "", "An entry without a command"),
         Content::Members => ("new-members", "", "An entry that changes the members"),
         Content::NewDisk => ("new-members", "", "An entry that admits the new disk of a node"),
@@ -259,6 +304,12 @@ fn cell(node: &Node, cell: &Cell, is_lit: bool) -> Item {
         (cell.is_committed, "firm"),
         (cell.is_unflushed, "unflushed"),
         (is_lit, "lit"),
+        (
+            node.status
+                .as_ref()
+                .is_some_and(|status| status.configuration_index == cell.index),
+            "in-force",
+        ),
         (true, kind),
     ];
     let class = marks.map(|(is_so, name)| if is_so { name } else { "" }).join(" ");
@@ -267,7 +318,15 @@ fn cell(node: &Node, cell: &Cell, is_lit: bool) -> Item {
         .map_or_else(|| "var(--faint)".to_owned(), canvas::term_variable);
     let (question, sign, width) = (why::of_entry(node, cell.index), sign.to_owned(), cell.width);
     let (id, index) = (node.id, cell.index.0);
-    item(format!("{} {class} {sign} {colour} {width}", cell.index), move || {
-        view! { <i class=class title=title data-why=question data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
-    })
+    // The glossary says more than a tooltip.
+    let words = screen
+        .is_unfolded(Part::Logs)
+        .then(|| words::in_log(screen.cluster, node, cell.index).join(" "));
+    let title = words.is_none().then_some(title);
+    item(
+        format!("{} {class} {sign} {colour} {width} {words:?}", cell.index),
+        move || {
+            view! { <i class=class title=title data-word=words data-why=question data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
+        },
+    )
 }

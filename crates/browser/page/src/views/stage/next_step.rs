@@ -1,4 +1,4 @@
-//! The one thing to try next, in both layouts.
+//! The one thing to try next.
 
 use leptos::prelude::*;
 use node::protocol::{AdminRequest, MessageAction};
@@ -16,14 +16,14 @@ use crate::views::queue::queue_box;
 use crate::views::ring::{links, members};
 use crate::views::settings::delete_dialogs;
 
-/// The question, and the button that answers it. In the simple layout, *Push* and *Repair* have their own buttons.
+/// The question, and the button that answers it. *Push* and *Repair* have their own buttons.
 #[component]
-pub(crate) fn NextStep(is_on_stage: bool) -> impl IntoView {
+pub(crate) fn NextStep() -> impl IntoView {
     let next = Memo::new(move |_| {
         let app = app();
         app.signals.changes.track();
-        let next = (app.is_simple() == is_on_stage).then(|| app.stage_suggestion())?;
-        next.filter(|next| !is_on_stage || !matches!(next, Suggestion::Push | Suggestion::RepairAll))
+        let next = app.stage_suggestion();
+        next.filter(|next| !matches!(next, Suggestion::Push | Suggestion::RepairAll))
     });
     let said = move |say: fn(&Suggestion) -> String| {
         text(move |_| next.with(|next| next.as_ref().map(say).unwrap_or_default()))
@@ -37,8 +37,8 @@ pub(crate) fn NextStep(is_on_stage: bool) -> impl IntoView {
     view! {
         <div class="next-step">
             <p>{said(Suggestion::question)}</p>
-            <button class="next" data-do=if is_on_stage { "suggestion" } else { "try-next" } aria-description=said(Suggestion::question)
-                data-next=is_on_stage.then_some("[data-do=slow-pause]")
+            <button class="next" data-do="suggestion" aria-description=said(Suggestion::question)
+                data-next="[data-do=slow-pause]"
                 hidden=flag(move |_| next.read().is_none()) on:click=accept>{said(Suggestion::label)}</button>
         </div>
     }

@@ -18,7 +18,7 @@ const PAUSE: &str = "[data-do=slow-pause]";
 #[component]
 pub(crate) fn Player() -> impl IntoView {
     let is_paused = |app: &App| {
-        let plays = app.shows_past() && app.shows_story() && app.player().is_gliding();
+        let plays = app.shows_past() && app.player().is_gliding();
         let stands = (app.signals.stopped.get() || app.shows_past()) && !plays;
         app.slowed().map_or(stands, |slowed| slowed.is_paused)
     };
@@ -37,8 +37,7 @@ pub(crate) fn Player() -> impl IntoView {
         }
     });
     let is_early =
-        move |app: &App| !app.has_person_acted() && !is_paused(app) && app.slowed().is_none() && !app.shows_lesson();
-    let has_no_story = move |app: &App| is_early(app) || !app.shows_story();
+        move |app: &App| app.is_untouched() && !is_paused(app) && app.slowed().is_none() && !app.shows_lesson();
     let back = act(|| app().command(Command::Previous));
     // A disabled button would lose the focus.
     let inactive = |is_so: fn(&App) -> bool| text(move |app| is_so(app).to_string());
@@ -58,13 +57,13 @@ pub(crate) fn Player() -> impl IntoView {
     });
     view! {
         <div class="pace" role="group" aria-label="Slow motion">
-            <button class="turn" data-do="previous-sentence" aria-label="Previous sentence" title="Previous sentence" hidden=flag(has_no_story)
+            <button class="turn" data-do="previous-sentence" aria-label="Previous sentence" title="Previous sentence" hidden=flag(is_early)
                 aria-disabled=inactive(|app| app.previous_sentence().is_none()) on:click=back>"‹"</button>
-            <button data-do="slow-pause" hidden=flag(move |app| is_early(app) || (is_branch(app) && !app.shows_story()))
+            <button data-do="slow-pause" hidden=flag(is_early)
                 class=text(move |app| if is_paused(app) { "next" } else { "" }.to_owned()) on:click=pause>
                 {text(move |app| pause_name(app).to_owned())}
             </button>
-            <button class="turn" data-do="next-sentence" aria-label="Next sentence" title="Next sentence" hidden=flag(has_no_story)
+            <button class="turn" data-do="next-sentence" aria-label="Next sentence" title="Next sentence" hidden=flag(is_early)
                 aria-disabled=inactive(|app| app.slowed().is_none() && (!app.shows_past() || app.shows_other_end())) on:click=act(|| app().command(Command::Next))>"›"</button>
             <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>{choices.collect_view()}</select>
             <span class="pace-state">{text(state)}</span>

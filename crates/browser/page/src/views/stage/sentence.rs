@@ -12,7 +12,7 @@ use crate::control::language::translated;
 use crate::control::learn::learning::learning;
 use crate::state::why;
 use crate::views::common::widgets::flag;
-use crate::views::glossary;
+use crate::views::{asking, glossary};
 
 /// The keys in the glossary of the words that a first visitor does not know.
 const NEW_WORDS: [&str; 11] = [
@@ -59,9 +59,6 @@ fn said(app: &App) -> Said {
         text,
         ..Said::default()
     };
-    if !app.shows_story() {
-        return Said::default();
-    }
     if let Some(why) = slow_start(app) {
         return plain(why.to_string());
     }
@@ -78,7 +75,7 @@ fn said(app: &App) -> Said {
         });
     }
     if let Some(prompt) = prompt(app) {
-        return plain(prompt.to_owned());
+        return plain(prompt);
     }
     let Some(place) = app.shown_place() else {
         // The run of a lesson can be calm up to its step.
@@ -110,16 +107,20 @@ fn said(app: &App) -> Said {
     }
 }
 
-/// Returns what stands in place of a sentence while the story of a lesson waits for an answer.
-fn prompt(app: &App) -> Option<&'static str> {
-    let seeks_instant =
-        (learning().lesson).with_untracked(|view| Some(view.as_ref()?.open_question()?.between.is_some()));
-    let seeks_instant = seeks_instant.filter(|_| app.shows_other_end() && app.shows_run_of(|_| true))?;
-    Some(if seeks_instant {
-        "Move along the timeline, and watch the nodes and their logs."
-    } else {
-        "Time stands still. What do you predict?"
-    })
+/// Returns what stands in place of a sentence while a lesson speaks: a hint for its question, or the title of its step.
+fn prompt(app: &App) -> Option<String> {
+    let view = learning().lesson.read_untracked();
+    let view = view
+        .as_ref()
+        .filter(|_| app.shows_other_end() && app.shows_run_of(|_| true))?;
+    match view.open_question() {
+        Some(question) if question.between.is_some() => {
+            Some("Move along the timeline, and watch the nodes and their logs.".to_owned())
+        }
+        Some(_) => Some("Time stands still. What do you predict?".to_owned()),
+        // A card covers the lesson, and can be about the sentence.
+        None => (view.task.is_none() && !view.is_elsewhere && !asking::is_card_open()).then(|| view.title.clone()),
+    }
 }
 
 /// Shows a sentence outside of the stage, with the name of its node lit.

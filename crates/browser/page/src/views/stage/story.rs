@@ -57,7 +57,7 @@ fn follow_newest(log: NodeRef<Div>) {
     let seen = Cell::new((None::<Place>, 0));
     app().on_frame(move || {
         let app = app();
-        let Some(log) = log.get_untracked().filter(|_| app.is_simple()) else {
+        let Some(log) = log.get_untracked() else {
             return;
         };
         let state = (app.shown_place(), log.client_height());

@@ -49,7 +49,7 @@ pub(crate) fn CutButton() -> impl IntoView {
         }
     });
     let class = text(|app| {
-        let is_next = app.is_simple() && app.stage_suggestion() == Some(Suggestion::RepairAll);
+        let is_next = app.stage_suggestion() == Some(Suggestion::RepairAll);
         if is_next { "cut-button next" } else { "cut-button" }.to_owned()
     });
     let either = move |to_cut: &'static str, to_repair: &'static str| {
@@ -57,7 +57,7 @@ pub(crate) fn CutButton() -> impl IntoView {
     };
     let is_useless = flag(|app| {
         app.signals.needs.track();
-        !app.shows_you() || app.shown().configuration().voters().count() < 2
+        !app.can_take_sides() || app.shown().configuration().voters().count() < 2
     });
     view! {
         <button class=class data-do=either("cut", "repair") hidden=is_useless on:click=press
@@ -77,11 +77,7 @@ pub(crate) fn Walls(source: Source) -> impl IntoView {
     let shown = Memo::new(move |_| {
         source.read(|screen| {
             let cluster = screen.cluster;
-            let mut sides = if screen.is_simple() {
-                cluster.sides()
-            } else {
-                Vec::new()
-            };
+            let mut sides = cluster.sides();
             // A node that has crashed makes no majority.
             sides
                 .iter_mut()

@@ -99,7 +99,7 @@ fn run(run: RunSummary) -> widgets::Item {
                     <span data-own-text=is_own>{name}</span>
                     {(id == LIVE).then(|| view! { <small hidden=flag(|app| !app.shows_past() || shows_other_run(app))>"its past"</small> })}
                     {branched_from.map(|text| view! { <small>{text}</small> })}
-                    {is_ablated.then(|| view! { <small class="ablated">"ablated"</small> })}
+                    {is_ablated.then(|| view! { <small class="ablated">"rule off"</small> })}
                     {is_altered.then(|| view! { <small class="ablated">"altered"</small> })}
                 </button>
             }

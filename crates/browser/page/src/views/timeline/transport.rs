@@ -9,6 +9,8 @@ use web_sys::HtmlInputElement;
 
 use crate::control::app::{App, STEP, app};
 use crate::control::browser;
+use crate::state::folds::Part;
+use crate::state::stage::player::Command;
 use crate::views::common::widgets::{self, act, clock, text};
 
 /// The left part of the tools above the timeline.
@@ -27,7 +29,7 @@ pub(crate) fn Transport() -> impl IntoView {
         }
     });
     let rate = |app: &App| rate_text(app.signals.settings.get().rate);
-    let run = act(|| app().toggle_time());
+    let run = act(|| app().command(Command::RunOrStopClock));
     let step = act(|| {
         let app = app();
         if app.shows_past() {
@@ -44,7 +46,7 @@ pub(crate) fn Transport() -> impl IntoView {
         </button>
         <button aria-label="Step" title=format!("Let {} ms of time pass, then stop (G); in the past, go to the next event", STEP.0 / 1_000)
             on:click=step>"▶|"</button>
-        <output class="num time" aria-label="Instant that is shown">{text(|app| clock(app.shown_at()))}</output>
+        <output class="num time" aria-label="Instant that is shown">{text(shown_time)}</output>
         <label class="stat speed">"speed"
             <input node_ref=slider type="range" min="-3" max="1" step="0.01" aria-label="Speed"
                 aria-valuetext=text(move |app| format!("{} times", rate(app)))
@@ -59,6 +61,14 @@ pub(crate) fn Transport() -> impl IntoView {
             {text(move |app| format!("{} ×", rate(app)))}
         </button>
     }
+}
+
+fn shown_time(app: &App) -> String {
+    // An idle page renews its texts only when the recorder reports.
+    if app.is_unfolded(Part::Timeline) {
+        app.signals.panel.track();
+    }
+    clock(app.shown_at())
 }
 
 /// Rounds a speed to two digits. A slider cannot aim more precisely.

@@ -8,7 +8,7 @@ use crate::control::app::app;
 use crate::control::browser;
 use crate::control::what_if::decision::Decisions;
 use crate::state::inside::selection::SideTab;
-use crate::views::common::panel_tabs::{self, PanelTab};
+use crate::views::common::folding;
 use crate::views::common::widgets::{self, Flag, Text, act, clock, item, list};
 
 /// How far a person can look back, in seconds.
@@ -147,7 +147,7 @@ fn result(decisions: Decisions) -> AnyView {
     let show = act(move || {
         if let Some(rise) = decisions.report.with_untracked(|report| report.rise) {
             app().request(Request::LookAt(Some(rise.to)));
-            panel_tabs::show(PanelTab::Time);
+            folding::reveal_timeline();
         }
     });
     let clear = act(move || {

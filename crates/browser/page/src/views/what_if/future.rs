@@ -10,7 +10,6 @@ use crate::control::browser;
 use crate::control::what_if::fault_search::Searches;
 use crate::state::rules::exhaustive::effort;
 use crate::state::what_if::fault_search::{self, AllStates, GOALS, Inquiry};
-use crate::views::common::panel_tabs::{self, PanelTab};
 use crate::views::common::widgets::{self, Text, act, clock, item, list, pressed};
 use crate::views::rules::exhaustive::possibility;
 
@@ -203,7 +202,6 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
         let branch = found.branch.clone();
         let open = act(move || {
             app().request(Request::OpenFuture(branch.clone()));
-            panel_tabs::show(PanelTab::Time);
         });
         view! { <button class="future-main" data-do="open future" on:click=open>"Open as a branch"</button> }
     });

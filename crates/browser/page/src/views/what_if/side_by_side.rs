@@ -13,8 +13,8 @@ use web_sys::KeyboardEvent;
 use crate::control::app::app;
 use crate::control::browser::{self, site_files};
 use crate::control::language::translated;
-use crate::control::layout::Layout;
 use crate::control::what_if::episodes::ask;
+use crate::state::folds::Part;
 use crate::state::inside::selection::SideTab;
 use crate::state::rules;
 use crate::state::stage::player::{Command, Comparison};
@@ -130,11 +130,9 @@ pub(crate) async fn open(passage: Passage, change: Change) {
                     pair,
                 },
             );
-            let tempo = if app.is_simple() {
-                app.signals.tempo.get_untracked()
-            } else {
-                Tempo::Reading
-            };
+            let tempo = Some(app.signals.tempo.get_untracked())
+                .filter(|tempo| *tempo != Tempo::Full)
+                .unwrap_or(Tempo::Reading);
             app.command(Command::Compare(
                 (0..subject.last_step())
                     .map(|step| subject.wait_ms(step, tempo))
@@ -142,8 +140,6 @@ pub(crate) async fn open(passage: Passage, change: Change) {
             ));
             sides().subject.set(Some(subject));
             dialog::open(DIALOG);
-            // The stages need the styles of this layout, and the dialog covers the whole page.
-            Layout::Simple.apply();
         }
         Err(why) => app().notify(why),
     }
@@ -253,18 +249,11 @@ fn on_frame(draw: Box<dyn Fn()>) {
     });
 }
 
-/// Call this before the dialog closes, so that the focus can return to its element.
-fn restore_layout() {
-    app().signals.layout.get_untracked().apply();
-    app().touch();
-}
-
 /// Returns to the stage.
 fn close() {
-    restore_layout();
     dialog::close(DIALOG);
-    if app().is_simple() {
-        app().signals.side_tab.set(SideTab::Console);
+    if !app().is_unfolded(Part::Tools) {
+        app().signals.side_tab.set(SideTab::Story);
         browser::focus(".cluster [data-do=what-if]");
     }
 }
@@ -323,15 +312,14 @@ pub(crate) fn SideBySide() -> impl IntoView {
             app.player().stop();
         }
         sides.subject.set(None);
-        restore_layout();
+        app.touch();
     });
     let another = act(|| {
-        restore_layout();
         dialog::close(DIALOG);
         what_if_button::open();
     });
     view! {
-        <dialog id=DIALOG aria-label="What if…" on:keydown=key on:cancel=widgets::on(|_: web_sys::Event| restore_layout()) on:close=closed>
+        <dialog id=DIALOG aria-label="What if…" on:keydown=key on:cancel=widgets::on(|_: web_sys::Event| app().touch()) on:close=closed>
             {sides.side(0)}{sides.side(1)}
             <p class="pair-ending" role="status">{ending}</p>
             <div class="pair-controls">

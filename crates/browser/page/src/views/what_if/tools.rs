@@ -8,16 +8,16 @@ use super::alterations;
 use super::decision::WhenDecided;
 use super::future::AskTheFuture;
 use crate::control::app::app;
-use crate::control::layout::Layout;
+use crate::state::folds::Part;
 use crate::state::inside::selection::Selection;
 use crate::state::panel::Panel;
-use crate::views::common::panel_tabs::{self, PanelTab};
+use crate::views::common::folding;
 use crate::views::common::widgets::{self, Flag, act, panel_flag, panel_text};
 
 /// All four tools.
 #[component]
 pub(super) fn Tools() -> impl IntoView {
-    let is_open: Flag = Box::new(|| app().signals.layout.get() == Layout::Workbench);
+    let is_open: Flag = Box::new(|| app().signals.unfolded.get().has(Part::Tools));
     let alter = act(|| {
         alterations::open(match app().signals.selected.get_untracked() {
             Selection::Node(id) => id,
@@ -53,9 +53,7 @@ fn shows_twin(panel: &Panel) -> bool {
 #[component]
 fn WithAndWithout() -> impl IntoView {
     let compare = act(|| {
-        // Only its timeline has two tracks.
-        app().set_layout(Layout::Workbench);
-        panel_tabs::show(PanelTab::Time);
+        folding::reveal_timeline();
         let closes = shows_twin(&app().panel.borrow());
         app().request(if closes {
             Request::Compare(None)
@@ -66,6 +64,6 @@ fn WithAndWithout() -> impl IntoView {
     view! {
         <button data-do="with-and-without" hidden=panel_flag(|panel| panel.ablation.label.is_none())
             aria-pressed=panel_text(|panel| widgets::pressed(shows_twin(panel)))
-            title="Run the same schedule with all rules, and show both runs in the workbench" on:click=compare>"With and without"</button>
+            title="Run the same schedule with all rules, and show both runs on the timeline" on:click=compare>"With and without"</button>
     }
 }

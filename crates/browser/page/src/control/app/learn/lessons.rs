@@ -69,6 +69,14 @@ impl App {
         (learning().lesson).with_untracked(|view| view.as_ref().is_some_and(is_shown))
     }
 
+    /// Reports whether the story tells a step of a lesson, so that the step's text waits.
+    pub(crate) fn tells_step(&self) -> bool {
+        self.shows_run_of(|view| view.task.is_none())
+            && self
+                .slowed()
+                .is_some_and(|slowed| !slowed.is_paused && !slowed.has_stills)
+    }
+
     /// Reports whether the shown run can go on after its end: that of a situation, or of an unsolved challenge.
     pub(crate) fn can_run_on(&self) -> bool {
         self.shows_run_of(|view| match view.about.kind {
@@ -142,7 +150,7 @@ impl App {
     /// Stops the time that is shown, or lets it run. At the end of a lesson's run, lets that go on or plays the step again.
     pub(crate) fn toggle_time(&self) {
         let step = (learning().lesson).with_untracked(|view| view.as_ref().map(|view| view.bookmark.step));
-        let is_at_end = self.shows_story() && self.shows_run_of(|_| true) && self.shows_other_end();
+        let is_at_end = self.shows_run_of(|_| true) && self.shows_other_end();
         match step {
             Some(_) if is_at_end && self.can_run_on() => self.learn(LearnRequest::RunOn),
             Some(step) if is_at_end => self.learn(LearnRequest::Go(step)),

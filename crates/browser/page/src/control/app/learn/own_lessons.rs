@@ -8,6 +8,7 @@ use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::control::learn::learning::{self, learning};
 use crate::control::learn::teaching::editor;
+use crate::state::inside::selection::SideTab;
 
 impl App {
     /// Sends a request of the editor to the recorder, or says why there is none.
@@ -36,6 +37,7 @@ impl App {
         let editor = editor();
         learning().shows_gallery.set(false);
         editor.set_open(true);
+        self.signals.side_tab.set(SideTab::Story);
         let form = editor.form.get_untracked().unwrap_or_default();
         let steps = editor.draft.get_untracked().steps.into_iter().enumerate();
         let others = steps.filter(|(position, _)| Some(*position) != form.position);

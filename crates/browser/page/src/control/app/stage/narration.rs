@@ -5,7 +5,7 @@ use std::cell::{Cell, Ref, RefCell};
 use leptos::prelude::*;
 use node::client::OperationResult;
 use node::codec;
-use page_protocol::ToRecorder;
+use page_protocol::{Request, ToRecorder};
 use raft_core::Instant;
 use story::journal::{Act, Action, ActionId, Author, Setup};
 use story::{Sentence, Story, Suggestion, keeps_log};
@@ -13,6 +13,8 @@ use story::{Sentence, Story, Suggestion, keeps_log};
 use crate::control::app::{App, app};
 use crate::control::browser::{self, Alarm, announcer};
 use crate::control::nodes::previous_page;
+use crate::state::folds::Part;
+use crate::state::inside::selection::SideTab;
 use crate::state::settings::Settings;
 use crate::state::stage::live_story::{Input, LiveStory};
 
@@ -53,6 +55,7 @@ impl App {
             story.end_gesture();
         }
         self.narration.live.replace(story);
+        self.request(Request::SendStories(true));
         self.narration.code.set(Some(StoryCode {
             take: App::take_input,
             update: App::update_story,
@@ -154,7 +157,7 @@ impl App {
         let before = self.signals.settings.get_untracked().as_told();
         self.change_settings(change);
         for setting in self.signals.settings.get_untracked().as_told() {
-            if !before.contains(&setting) && self.shows_you() {
+            if !before.contains(&setting) && self.can_take_sides() {
                 self.leave_replay();
                 self.note_act(Author::Person, Act::Set(setting));
             }
@@ -167,9 +170,19 @@ impl App {
         is_free.then(|| self.live_story().suggestion(&self.live.borrow()))?
     }
 
+    /// Reports whether the panel for reading shows the list of sentences.
+    pub(in crate::control::app) fn shows_sentences(&self) -> bool {
+        !self.shows_lesson() && self.signals.side_tab.get_untracked() == SideTab::Story
+    }
+
+    /// Reports whether the page still holds controls back, because a person has done nothing and has not asked for the workbench.
+    pub(crate) fn is_untouched(&self) -> bool {
+        !self.is_unfolded(Part::Tools) && !self.shows_past() && !self.has_person_acted()
+    }
+
     /// Announces an event to screen readers, unless they read it in the story.
     pub(in crate::control::app) fn announce_event(&self, text: &str) {
-        if !self.shows_story() || self.shows_lesson() {
+        if !self.shows_sentences() {
             announcer::announce(text);
         }
     }
@@ -216,8 +229,8 @@ impl App {
             self.story_changed();
             let has_cut = self.live.borrow().nodes().any(|node| !node.cut.is_empty());
             previous_page::set_interrupts(
-                self.shows_you() && has_cut,
-                self.shows_you() && self.clients.borrow().has_told_call(),
+                self.can_take_sides() && has_cut,
+                self.can_take_sides() && self.clients.borrow().has_told_call(),
             );
         }
         let (awaited, roll_call) = {

@@ -3,7 +3,7 @@
 use std::cell::{Cell, Ref, RefCell};
 
 use node::codec;
-use page_protocol::{LIVE, Request, RunId};
+use page_protocol::{LIVE, RunId};
 use raft_core::{Instant, NodeId};
 use story::cluster::Cluster;
 use story::journal::Journal;
@@ -21,27 +21,13 @@ pub(in crate::control::app) struct OtherStories {
     untold: RefCell<RunStory>,
     /// The run whose story the views have.
     run: Cell<RunId>,
-    are_wanted: Cell<bool>,
 }
 
 impl App {
-    /// Asks the recorder for the story of each shown run, as long as the page shows a story.
-    pub(crate) fn follow_layout(&self) {
-        let (others, are_wanted) = (&self.other_stories, self.shows_story());
-        if others.are_wanted.replace(are_wanted) != are_wanted {
-            others.told.take();
-            self.request(Request::SendStories(are_wanted));
-            if !are_wanted && self.shown_run() != LIVE && !self.player().is_gliding() {
-                self.player().stop();
-            }
-            self.story_changed();
-        }
-    }
-
     /// Handles an encoded [`ToldRun`].
     pub(in crate::control::app) fn receive_story(&self, bytes: &[u8]) {
         let others = &self.other_stories;
-        if let Some(told) = codec::decode::<ToldRun>(bytes).ok().filter(|_| others.are_wanted.get()) {
+        if let Ok(told) = codec::decode::<ToldRun>(bytes) {
             (others.told).replace(told.after(&self.live_story(), &self.narration.live.borrow().teller.lanes));
             self.forget_choices();
             self.note_new_story();
@@ -103,9 +89,9 @@ impl App {
         self.other_story().map_or_else(|| self.members(), of_other)
     }
 
-    /// Adds the messages of its story to an instant, if the simple layout shows it.
+    /// Adds the messages of its story to an instant.
     pub(in crate::control::app) fn with_told_messages(&self, mut past: Cluster) -> Cluster {
-        let Some(moment) = past.moment.as_ref().filter(|_| self.is_simple()) else {
+        let Some(moment) = past.moment.as_ref() else {
             return past;
         };
         let (told, at) = (self.other_stories.told.borrow(), moment.at);

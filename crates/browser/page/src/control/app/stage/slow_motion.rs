@@ -10,6 +10,7 @@ use story::lanes::Lanes;
 use story::{Place, RunStory, Sentence, Story, Tempo};
 
 use crate::control::app::{App, app};
+use crate::control::layout::Preset;
 use crate::control::learn::learning::learning;
 use crate::control::{browser, stored_settings};
 use crate::state::settings::Settings;
@@ -64,28 +65,25 @@ impl App {
             return slowed.has_stills && !slowed.is_paused;
         }
         let is_fast = self.signals.settings.with_untracked(|it| it.rate > FOLLOWED_RATE_MAX);
-        is_fast
-            && !self.shows_past()
-            && !self.is_time_stopped()
-            && (self.is_simple() || browser::prefers_reduced_motion())
+        is_fast && !self.shows_past() && !self.is_time_stopped()
     }
 
-    /// Sets the pace, for this layout and for later visits.
+    /// Sets the pace, also for later visits.
     pub(crate) fn set_tempo(&self, tempo: Tempo) {
         self.signals.tempo.set(tempo);
-        self.signals.layout.get_untracked().remember_tempo(tempo);
+        Preset::of_document().remember_tempo(tempo);
         Player::of(self).follow_tempo();
     }
 
     /// Returns the shown sentence.
     pub(crate) fn shown_sentence(&self) -> Option<Sentence> {
-        let place = self.shown_place().filter(|_| self.shows_story())?;
+        let place = self.shown_place()?;
         self.shown_story().sentence(place).cloned()
     }
 
     /// Returns the node that the shown sentence is about.
     pub(crate) fn lit_node(&self) -> Option<NodeId> {
-        if !self.shows_story() || !(self.has_person_acted() || self.shows_past()) {
+        if self.is_untouched() {
             return None;
         }
         let place = self.shown_place()?;
@@ -229,14 +227,6 @@ impl Surroundings for App {
 
     fn prefers_reduced_motion(&self) -> bool {
         browser::prefers_reduced_motion()
-    }
-
-    fn is_simple(&self) -> bool {
-        self.is_simple()
-    }
-
-    fn shows_story(&self) -> bool {
-        self.shows_story()
     }
 
     fn is_covered(&self) -> bool {

@@ -35,7 +35,7 @@ impl App {
 
     /// Notes where the person stands in the present, so that a replay shows them there.
     pub(in crate::control::app) fn note_your_place(&self) {
-        if self.shows_story() && !self.shows_past() {
+        if !self.shows_past() {
             self.you.in_past.set(None);
             self.forget_choices();
             self.walk_to(self.your_node());
@@ -143,7 +143,7 @@ impl App {
     pub(crate) fn stage_suggestion(&self) -> Option<Suggestion> {
         let next = self.suggestion();
         let is_at_cut = next == Some(Suggestion::RepairAll) || (self.you.waits_at_cut.get() && !self.shows_past());
-        let beside = (is_at_cut && self.shows_you()).then(|| self.your_node());
+        let beside = (is_at_cut && self.can_take_sides()).then(|| self.your_node());
         let story = self.live_story();
         (beside.and_then(|beside| story.suggestion_at_cut(&self.live.borrow(), beside))).or(next)
     }

@@ -1,4 +1,4 @@
-//! Checks that the simple layout shows what the cards of the gallery point at.
+//! Checks that the folded page shows what the cards of the gallery point at.
 
 use std::fs;
 use std::path::Path;

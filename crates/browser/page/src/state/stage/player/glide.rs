@@ -1,4 +1,4 @@
-//! Moves through the past by the clock, where no story sets the pace: for *Play* in the workbench, and for lessons at full speed.
+//! Moves through the past by the clock, where no story sets the pace: for *Play* on the timeline, and for lessons at full speed.
 
 use page_protocol::{Advance, Position, Request, Route};
 use raft_core::{Duration, Instant};

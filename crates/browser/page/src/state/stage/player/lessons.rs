@@ -16,7 +16,7 @@ impl<S: Surroundings> Player<'_, S> {
         if origin.is_some() && self.glide_on() {
             return;
         }
-        let is_read = self.page.shows_story() && self.page.tempo() != Tempo::Full && !self.page.has_fixed_speed();
+        let is_read = self.page.tempo() != Tempo::Full && !self.page.has_fixed_speed();
         let start = cues::start(&self.page.shown_story(), &cue);
         match start {
             Some(Start::Episode(number)) if is_read => self.replay(number),

@@ -20,9 +20,13 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Plays the branch that an action at the shown instant is about to start or continue.
     fn await_branch(self) {
+        // At full speed, a person who has picked an instant stays there, and can do more at that instant.
+        let stays = self.page.tempo() == Tempo::Full
+            && matches!(*self.motion().playhead.borrow(), Playhead::Free)
+            && !self.shows_other_end();
         self.stop();
         let awaited = Awaited::Action(self.page.shown_at());
-        if self.page.shows_story() {
+        if !stays {
             self.set_playhead(Playhead::Awaiting(awaited, false));
         }
     }
@@ -34,13 +38,11 @@ impl<S: Surroundings> Player<'_, S> {
         }
     }
 
-    /// Plays the next run that the recorder shows, if the page shows its story.
+    /// Plays the next run that the recorder shows.
     pub fn await_run(self) {
         self.stop();
         let awaited = Awaited::OtherThan(self.page.shown_run());
-        if self.page.is_simple() {
-            self.set_playhead(Playhead::Awaiting(awaited, false));
-        }
+        self.set_playhead(Playhead::Awaiting(awaited, false));
     }
 
     /// Notes that the recorder has sent a story.

@@ -100,6 +100,8 @@ pub(super) enum Awaited {
 pub enum Command {
     /// Stops the time that is shown, or lets it run.
     PlayOrPause,
+    /// Likewise, but the past runs at the speed that is set, and waits for no sentence.
+    RunOrStopClock,
     /// Plays a part of a lesson.
     PlayCue(Cue),
     /// Follows a route.
@@ -133,7 +135,8 @@ impl<S: Surroundings> Player<'_, S> {
             return;
         }
         match command {
-            Command::PlayOrPause => self.play_or_pause(),
+            Command::PlayOrPause => self.play_or_pause(false),
+            Command::RunOrStopClock => self.play_or_pause(true),
             Command::PlayCue(cue) => self.play_cue(cue),
             Command::Follow(route) => self.glide(Some(route), None),
             Command::Compare(waits_ms) => self.compare(waits_ms),

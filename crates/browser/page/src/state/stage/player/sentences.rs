@@ -1,9 +1,9 @@
-//! The sentence that the simple layout shows: time waits for it, and a person can turn to the one before or after it.
+//! The sentence that the page shows: time waits for it, and a person can turn to the one before or after it.
 
 use page_protocol::LIVE;
 use raft_core::Instant;
 use story::journal::Author;
-use story::{Place, Reader, Sentence, Story, Tempo};
+use story::{Place, Reader, Sentence, Story};
 
 use super::playhead::{Chosen, Playhead};
 use super::{CAUGHT_UP_MS, ONLY_TURNS_MS, Player, Present, Surroundings};
@@ -48,14 +48,13 @@ impl<S: Surroundings> Player<'_, S> {
     /// Reports whether a person follows the story at an earlier instant, or in another run.
     pub fn is_looking_back(self) -> bool {
         let is_earlier = self.page.shows_past();
-        self.page.shows_story() && (is_earlier || self.replaying().is_some() || self.chosen().is_some())
+        is_earlier || self.replaying().is_some() || self.chosen().is_some()
     }
 
     /// Lets a reader go on up to an instant; with `is_step`, by at most one sentence. Reports whether time must stand.
     pub(super) fn read(self, story: &Story, reader: &mut Reader, until: Instant, is_step: bool) -> bool {
-        let tempo = self.page.shows_story().then_some(self.page.tempo());
         let wait_ms = |sentence: &Sentence| {
-            let wait_ms = tempo.unwrap_or(Tempo::Quick).wait_ms(&self.page.wording(sentence));
+            let wait_ms = self.page.tempo().wait_ms(&self.page.wording(sentence));
             let wait_ms = if until == Instant::NEVER {
                 wait_ms.min(self.live_wait_ms_max(sentence))
             } else {

@@ -78,10 +78,7 @@ pub trait Surroundings {
     fn has_fixed_speed(&self) -> bool;
     /// Reports whether a person has asked the system for less motion.
     fn prefers_reduced_motion(&self) -> bool;
-    /// Reports whether the simple layout is shown.
-    fn is_simple(&self) -> bool;
-    /// Reports whether the page shows the story.
-    fn shows_story(&self) -> bool;
+
     /// Reports whether *Learn* or *Settings* cover the stage, or *Why?* waits for a click on it.
     fn is_covered(&self) -> bool;
     /// Reports whether the browser hides the page.

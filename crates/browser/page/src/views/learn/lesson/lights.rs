@@ -1,5 +1,7 @@
 //! Leads the learner's attention: lights what a step points at, and moves the focus to new text.
 
+use std::cell::Cell;
+
 use leptos::prelude::*;
 use page_protocol::{Area, LessonView, Lights};
 use web_sys::FocusOptions;
@@ -7,9 +9,10 @@ use web_sys::FocusOptions;
 use crate::control::app::app;
 use crate::control::browser;
 use crate::control::learn::learning::learning;
+use crate::state::folds::Part;
 use crate::state::inside::selection::{Selection, SideTab};
+use crate::views::asking;
 use crate::views::common::log_terms;
-use crate::views::common::panel_tabs::{self, PanelTab};
 
 /// Starts to follow the open lesson.
 pub(super) fn follow() {
@@ -24,6 +27,7 @@ pub(super) fn follow() {
             if let Some(view) = &view {
                 lead_to(before.as_ref(), view);
             }
+            unfold_for(view.as_ref());
             if lights(&before) != lights(&view) {
                 light(&lights(&before), &lights(&view));
             }
@@ -32,19 +36,24 @@ pub(super) fn follow() {
     });
 }
 
+/// Unfolds the queue while a step talks about the load, unless the learner has unfolded it already.
+fn unfold_for(view: Option<&LessonView>) {
+    thread_local! {
+        static HAS_UNFOLDED: Cell<bool> = const { Cell::new(false) };
+    }
+    let (app, is_needed) = (app(), view.is_some_and(|view| view.lights.area == Some(Area::Load)));
+    if is_needed != HAS_UNFOLDED.get() && !(is_needed && app.is_unfolded(Part::Queue)) {
+        HAS_UNFOLDED.set(is_needed);
+        app.unfold(Part::Queue, is_needed);
+    }
+}
+
 fn lead_to(before: Option<&LessonView>, view: &LessonView) {
     let same_step = before.filter(|it| (&it.name, it.bookmark.step) == (&view.name, view.bookmark.step));
     if same_step.is_none() {
-        let asks_for_instant = view.question.as_ref().is_some_and(|it| it.between.is_some());
-        panel_tabs::show(match view.lights.area {
-            _ if asks_for_instant => PanelTab::Time,
-            Some(area) => selector_and_tab(area).1,
-            None => PanelTab::Cluster,
-        });
         // A card would cover the new text.
-        if view.task.is_some() || app().is_simple() {
-            app().signals.side_tab.set(SideTab::Console);
-        }
+        app().signals.side_tab.set(SideTab::Story);
+        asking::questions().close_here();
     }
     // The button that the learner has pressed is gone. A task leaves the focus where the learner works.
     let takes_focus = same_step.is_none_or(|before| before.question != view.question);
@@ -65,9 +74,9 @@ fn show_text(takes_focus: bool, is_new: bool) {
     if takes_focus && (!browser::is_framed() || browser::document().has_focus().unwrap_or(false)) {
         // On a phone, the focus would scroll the ring out of sight, although a step or its answer plays there.
         let options = FocusOptions::new();
-        options.set_prevent_scroll(app().is_simple());
+        options.set_prevent_scroll(true);
         let _ = body.focus_with_options(&options);
-        if is_new && app().is_simple() {
+        if is_new {
             browser::window().scroll_to_with_x_and_y(0.0, 0.0);
         }
     }
@@ -75,9 +84,7 @@ fn show_text(takes_focus: bool, is_new: bool) {
 
 fn light(before: &Lights, lights: &Lights) {
     let nodes = lights.nodes.iter().map(|id| id.0.to_string());
-    let lit: Vec<String> = nodes
-        .chain(lights.area.map(|area| selector_and_tab(area).0.to_owned()))
-        .collect();
+    let lit: Vec<String> = nodes.chain(lights.area.map(|area| name_of(area).to_owned())).collect();
     if let Some(page) = browser::find("#page") {
         let _ = page.set_attribute("data-lit", &lit.join(" "));
     }
@@ -91,21 +98,16 @@ fn light(before: &Lights, lights: &Lights) {
     if [before.area, lights.area].contains(&Some(Area::Terms)) {
         log_terms::show(lights.area == Some(Area::Terms));
     }
-    if let Some(area) = lights.area.filter(|area| before.area != Some(*area)) {
-        panel_tabs::show(selector_and_tab(area).1);
-    } else if lights.entry.is_some() && lights.area.is_none() {
-        panel_tabs::show(PanelTab::Logs);
-    }
 }
 
-/// Returns the name of an area in the style sheet, and the tab that shows it in a narrow window.
-fn selector_and_tab(area: Area) -> (&'static str, PanelTab) {
+/// Returns the name of an area in the style sheet.
+fn name_of(area: Area) -> &'static str {
     match area {
-        Area::Ring => ("ring", PanelTab::Cluster),
-        Area::Logs | Area::Terms => ("logs", PanelTab::Logs),
-        Area::Queues => ("queues", PanelTab::Logs),
-        Area::Timeline => ("timeline", PanelTab::Time),
-        Area::Console | Area::Load => ("console", PanelTab::Console),
-        Area::Verdict => ("verdict", PanelTab::Cluster),
+        Area::Ring => "ring",
+        Area::Logs | Area::Terms => "logs",
+        Area::Queues => "queues",
+        Area::Timeline => "timeline",
+        Area::Console | Area::Load => "console",
+        Area::Verdict => "verdict",
     }
 }

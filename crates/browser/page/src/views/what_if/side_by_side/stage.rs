@@ -47,8 +47,7 @@ fn picture(slide: &Slide, motion: f64) -> Picture<'_> {
     Picture {
         cluster,
         now,
-        flying: (drawn, drawn),
-        is_simple: true,
+        flying: drawn,
         is_calm: slide.is_calm,
         timeout_max: slide.still.timeout_max,
         read_since: None,

@@ -1,4 +1,4 @@
-//! The player in the workbench, in challenges, in a what-if, and under quick clicks.
+//! The player by the clock, in challenges, in a what-if, and under quick clicks.
 
 use lessons::Lesson;
 use page::state::stage::player::{Command, Surroundings};
@@ -30,8 +30,8 @@ fn watch<T>(page: &Page, look: impl Fn() -> T) -> Vec<T> {
     frames
 }
 
-/// Opens a lesson: in the simple layout at a pace, or else in the workbench.
-fn with_lesson(name: &str, tempo: Option<Tempo>, test: impl FnOnce(&Page, &Lesson)) {
+/// Opens a lesson at a pace.
+fn with_lesson(name: &str, tempo: Tempo, test: impl FnOnce(&Page, &Lesson)) {
     let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts/en/lessons")).unwrap();
     let path = folder
         .map(|it| it.unwrap().path())
@@ -42,10 +42,7 @@ fn with_lesson(name: &str, tempo: Option<Tempo>, test: impl FnOnce(&Page, &Lesso
         Lesson::read(&text, None).unwrap(),
         Page::new(Stage::new(&scenario, Sight::default()), false),
     );
-    match tempo {
-        Some(tempo) => page.tempo.set(tempo),
-        None => page.open_workbench(),
-    }
+    page.tempo.set(tempo);
     page.send(ToRecorder::Learn(LearnRequest::Open(
         LessonFile {
             text,
@@ -65,10 +62,10 @@ fn act_in_challenge(page: &Page, action: UserAction) {
 #[test]
 fn play_continues_a_situation_and_its_branch_until_a_person_looks_elsewhere() {
     for delay_ms in [0.0, 30.0, 70.0] {
-        with_lesson("split-vote", None, |page, _| {
+        with_lesson("split-vote", Tempo::Full, |page, _| {
             page.delay_ms.set(delay_ms);
             let (run, from) = (page.shown_run(), page.shown_at());
-            page.player().command(Command::PlayOrPause);
+            page.player().command(Command::RunOrStopClock);
             wait(page, 3_000.0);
             assert!((2_600.0..=3_000.0).contains(&page.shown_at().since(from).as_millis_f64()));
             page.act(&|_| vec![Act::Crash(NodeId(2))]);
@@ -84,9 +81,9 @@ fn play_continues_a_situation_and_its_branch_until_a_person_looks_elsewhere() {
 
 #[test]
 fn play_moves_by_exactly_the_wall_time_that_has_passed() {
-    with_lesson("split-vote", None, |page, _| {
+    with_lesson("split-vote", Tempo::Full, |page, _| {
         let from = page.shown_at();
-        page.player().command(Command::PlayOrPause);
+        page.player().command(Command::RunOrStopClock);
         // The move goes to the recorder and back in frames that take no time.
         for ms in [400.0, 0.0, 0.0] {
             page.frame(ms);
@@ -98,7 +95,7 @@ fn play_moves_by_exactly_the_wall_time_that_has_passed() {
 
 #[test]
 fn a_solved_challenge_shows_the_entry_for_a_while_before_it_is_erased() {
-    with_lesson("erase-an-entry", None, |page, lesson| {
+    with_lesson("erase-an-entry", Tempo::Full, |page, lesson| {
         let (actions, _) = lessons::model_solution(lesson, &lesson.steps[0], lesson.setup.seed).unwrap();
         actions
             .into_iter()
@@ -122,7 +119,7 @@ fn a_solved_challenge_shows_the_entry_for_a_while_before_it_is_erased() {
 
 #[test]
 fn a_challenge_plays_what_an_action_caused_and_returns_to_its_instant() {
-    for tempo in [None, Some(Tempo::Quick), Some(Tempo::Full)] {
+    for tempo in [Tempo::Quick, Tempo::Full] {
         with_lesson("make-it-unavailable", tempo, |page, _| {
             let leader = || page.shown().leader().map(|node| node.id.0);
             let crash = |id: u8| act_in_challenge(page, UserAction::Crash(NodeId(id)));

@@ -35,7 +35,6 @@ pub(super) struct Page<'a> {
     pub(super) asked_wall_ms: Cell<f64>,
     /// The open lesson.
     pub(super) lesson: RefCell<LessonView>,
-    is_simple: Cell<bool>,
     has_stills: bool,
     motion: Motion,
     wall_ms: Cell<f64>,
@@ -69,7 +68,6 @@ impl<'a> Page<'a> {
             delay_ms: Cell::default(),
             asked_wall_ms: Cell::default(),
             lesson: RefCell::default(),
-            is_simple: Cell::new(true),
             has_stills,
             motion: Motion::default(),
             wall_ms: Cell::default(),
@@ -91,11 +89,6 @@ impl<'a> Page<'a> {
         };
         page.request(Request::SendStories(true));
         page
-    }
-
-    pub(super) fn open_workbench(&self) {
-        self.is_simple.set(false);
-        self.request(Request::SendStories(false));
     }
 
     pub(super) fn player(&self) -> Player<'_, Self> {
@@ -399,14 +392,6 @@ impl Surroundings for Page<'_> {
 
     fn prefers_reduced_motion(&self) -> bool {
         self.has_stills
-    }
-
-    fn is_simple(&self) -> bool {
-        self.is_simple.get()
-    }
-
-    fn shows_story(&self) -> bool {
-        self.is_simple.get()
     }
 
     fn is_covered(&self) -> bool {

@@ -1,0 +1,106 @@
+//! No text covers another text or a node, at any sentence of the twelve lessons.
+
+use std::collections::BTreeSet;
+
+use tests::{Page, drive, wait_until};
+
+use crate::simple_layout::flaws;
+
+/// Opens a lesson whose steps jump to their instants.
+pub(crate) fn open_lesson(page: &Page, query: &str) {
+    page.reduce_motion();
+    page.go(&format!("?nodes=1&{query}"));
+    step_stands(page);
+}
+
+fn step_stands(page: &Page) {
+    wait_until(30.0, "the instant of the step", || {
+        has(page, ".sentence[data-prompt], .lesson .goal")
+    });
+}
+
+fn has(page: &Page, selector: &str) -> bool {
+    page.eval(&format!("return !!document.querySelector({selector:?})")) == true
+}
+
+/// Shows the answer to the open question, or the next step.
+pub(crate) fn next(page: &Page) {
+    let before = page.text(".lesson");
+    crate::time::presses(page, "lesson-next");
+    wait_until(30.0, "the next text", || page.text(".lesson") != before);
+    step_stands(page);
+}
+
+/// Returns each sentence of the shown run up to its step, after its instant.
+pub(crate) fn sentences(page: &Page) -> Vec<String> {
+    let all = page.eval(
+        "return [...document.querySelectorAll('.episode [data-at]')].map((it) => `${it.dataset.at} ${it.textContent}`)",
+    );
+    serde_json::from_value(all).unwrap()
+}
+
+/// Shows the instant of one of these sentences.
+pub(crate) fn go_to_sentence(page: &Page, position: usize) {
+    page.eval(&format!(
+        "const sentence = document.querySelectorAll('.episode [data-at]')[{position}];
+         sentence.click();
+         const isShown = ({{ at_us, end_us }}) => at_us === Math.min(sentence.dataset.at, end_us);
+         while (!isShown(await ftqueue.past()) || !sentence.closest('.shown')) await new Promise(requestAnimationFrame);"
+    ));
+}
+
+fn lessons() -> Vec<String> {
+    let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../www/texts/en/lessons")).unwrap();
+    let files = BTreeSet::from_iter(files.map(|file| file.unwrap().file_name().into_string().unwrap()));
+    files
+        .iter()
+        .filter_map(|file| {
+            Some(
+                file.strip_prefix('1')?
+                    .split_once('-')?
+                    .1
+                    .strip_suffix(".txt")?
+                    .to_owned(),
+            )
+        })
+        .collect()
+}
+
+fn nothing_overlaps(width: u32, height: u32) {
+    assert_eq!(lessons().len(), 12);
+    let mut found = Vec::new();
+    drive("?nodes=1", |page| {
+        page.resize(width, height);
+        for lesson in lessons() {
+            open_lesson(page, &format!("view=simple&learn={lesson}"));
+            let mut seen = BTreeSet::new();
+            let mut look =
+                |place: &str| found.extend(flaws(page).iter().map(|flaw| format!("{lesson}, {place}: {flaw}")));
+            loop {
+                look(&page.text("#step-title"));
+                for (position, sentence) in sentences(page).iter().enumerate() {
+                    if !has(page, ".lesson .goal") && seen.insert(sentence.clone()) {
+                        go_to_sentence(page, position);
+                        look(sentence);
+                    }
+                }
+                if has(page, "[data-do=lesson-next].leaves") {
+                    break;
+                }
+                next(page);
+            }
+            assert!(seen.len() > 3, "{lesson} tells only {seen:?}");
+        }
+    });
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn in_a_wide_window() {
+    nothing_overlaps(1440, 900);
+}
+
+#[test]
+fn in_a_narrow_window() {
+    nothing_overlaps(390, 844);
+}
