@@ -38,10 +38,15 @@ pub struct Ticket {
 impl Journal {
     /// Returns the viewpoint at an instant.
     pub fn viewpoint(&self, at: Instant) -> Viewpoint {
+        self.viewpoint_of(at, |author| author == Author::Person)
+    }
+
+    /// Likewise, with a ticket for each call whose author passes a test.
+    pub fn viewpoint_of(&self, at: Instant, is_own: fn(Author) -> bool) -> Viewpoint {
         let own = self
             .open_calls(at)
             .into_iter()
-            .filter(|call| call.action.author == Author::Person);
+            .filter(|call| is_own(call.action.author));
         let tickets = own.map(|call| Ticket {
             id: call.action.id,
             name: call_name(call.operation),

@@ -181,6 +181,10 @@ impl Count {
         let (count, needed) = weakest.map_or((0, 0), |row| (row.filled.len(), row.needed));
         let has = match self.what {
             Counted::PreVotes => format!("pre-votes: {count}"),
+            // Its own vote counts when it is on the disk.
+            Counted::Votes if count == 0 && node.status.as_ref().is_some_and(|it| it.votes.is_empty()) => {
+                "stores its vote".to_owned()
+            }
             Counted::Votes => format!("votes: {count}"),
             Counted::Confirmations(_) => format!("confirmed: {count}"),
         };

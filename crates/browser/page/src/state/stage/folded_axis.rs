@@ -49,7 +49,7 @@ impl Stretch {
         let time = self.until.since(self.from);
         let seconds = (time.0 + 500_000) / 1_000_000;
         Some(match seconds {
-            _ if self.episode.is_some() || time < FOLD_MIN => return None,
+            _ if self.episode.is_some() || time < FOLD_MIN || self.width < FOLD_PX => return None,
             _ if time.0 < 950_000 => format!("0.{} s", (time.0 + 50_000) / 100_000),
             0..90 => format!("{seconds} s"),
             90..5_400 => format!("{} min", (seconds + 30) / 60),
@@ -115,6 +115,18 @@ impl FoldedAxis {
             }],
             title_end: 0.0,
         }
+    }
+
+    /// Narrows all parts alike, so that the axis ends at the pixel `right` at the latest.
+    #[must_use]
+    pub fn squeezed(mut self, right: f64) -> FoldedAxis {
+        let left = self.stretches.first().map_or(0.0, |first| first.x);
+        let times = ((right - left) / (self.end() - left).max(1.0)).clamp(0.0, 1.0);
+        for stretch in &mut self.stretches {
+            (stretch.x, stretch.width) = (left + (stretch.x - left) * times, stretch.width * times);
+        }
+        self.title_end = 0.0;
+        self
     }
 
     /// Appends idle time up to an instant.

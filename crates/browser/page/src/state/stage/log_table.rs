@@ -48,7 +48,7 @@ pub struct LogTable {
     pub terms: Vec<(Vec<Term>, u32)>,
     /// The index of each column with its width, unless the table is plain.
     pub indexes: Vec<(LogIndex, u32)>,
-    /// A row for each member.
+    /// A row for each member. With indexes, a removed node keeps its row while it runs.
     pub rows: Vec<Row>,
 }
 
@@ -220,7 +220,10 @@ pub fn span(cluster: &Cluster) -> (LogIndex, LogIndex) {
 
 /// Like [`log_table`], with the columns up to an index. If the logs begin shortly before it, later columns fill the room.
 pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogIndex) -> LogTable {
-    let nodes: Vec<&Node> = cluster.nodes().filter(|node| !node.is_removed()).collect();
+    let nodes: Vec<&Node> = cluster
+        .nodes()
+        .filter(|node| !node.is_removed() || (detail != Detail::Plain && node.runs()))
+        .collect();
     let last = nodes.iter().map(|node| node.last_index()).max().unwrap_or_default();
     let snapshot_of = |node: &Node| Some(node.status.as_ref()?.snapshot_index).filter(|index| *index > LogIndex::ZERO);
     let snapshot_width = match nodes.iter().find_map(|node| snapshot_of(node)) {

@@ -152,7 +152,7 @@ pub(crate) fn Console() -> impl IntoView {
         <FoldButton part=Part::Queue title="All operations, their results, and a load" />
         <div class="cmd">
             <PushPop />
-            <input node_ref=input aria-label="Command" placeholder="number or command" autocomplete="off" autocapitalize="off"
+            <input node_ref=input aria-label="Command" placeholder=text(|app| if app.is_unfolded(Part::Queue) || app.shows_lesson() { "a command" } else { "your number" }.to_owned()) autocomplete="off" autocapitalize="off"
                 spellcheck="false" aria-describedby="command-hint"
                 on:input=widgets::on(move |event| line.set(event_target_value(&event))) on:keydown=widgets::on(on_key)
                 on:paste=widgets::on(paste) />

@@ -1,9 +1,14 @@
 //! Finds room on the ring for something that must cover no node and no label. All sizes are in pixels.
 
+use wasm_bindgen::JsCast;
+
 use crate::control::browser;
 
 /// A place from the top left corner of the stage, or half of a size.
-type Point = (f64, f64);
+pub(crate) type Point = (f64, f64);
+
+/// How much larger a node is with the arc of its timer.
+const WITH_ARC: f64 = 1.28;
 
 /// The boxes that are taken: the centre and the half size of each.
 #[derive(Default)]
@@ -25,10 +30,15 @@ impl Room {
         for element in browser::find_all(parent, selector) {
             let it = element.get_bounding_client_rect();
             let half = (it.width() / 2.0, it.height() / 2.0);
+            let times = if element.class_list().contains("node") {
+                WITH_ARC
+            } else {
+                1.0
+            };
             if half.0 > 0.0 {
                 self.taken.push((
                     (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1),
-                    half,
+                    (half.0 * times, half.1 * times),
                 ));
             }
         }
@@ -67,4 +77,19 @@ impl Room {
         self.taken.push((best?, half));
         best
     }
+}
+
+/// Sets a style that moves an element, or notes that it has no place. Returns whether that is a change.
+pub(crate) fn shift(element: &web_sys::Element, property: &str, value: Option<String>) -> bool {
+    let is_new = value != element.get_attribute("data-placed");
+    let _ = match value {
+        _ if !is_new => Ok(()),
+        Some(value) => element
+            .unchecked_ref::<web_sys::HtmlElement>()
+            .style()
+            .set_property(property, &value)
+            .and(element.set_attribute("data-placed", &value)),
+        None => element.remove_attribute("data-placed"),
+    };
+    is_new
 }

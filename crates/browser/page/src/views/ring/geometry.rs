@@ -1,4 +1,4 @@
-//! Where the nodes of the ring are, and how large. Both layouts use these places.
+//! Where the nodes of the ring are, and how large.
 
 use std::f64::consts::{PI, TAU};
 
@@ -9,7 +9,7 @@ use raft_core::NodeId;
 pub(crate) const ASPECT: f64 = 400.0 / 430.0;
 /// The radius of the ring as a part of the stage's width.
 pub(crate) const RADIUS: f64 = 0.335;
-/// With more nodes than this, they are drawn smaller, and only a letter shows their role.
+/// With more nodes than this, they are drawn smaller.
 pub(crate) const LARGE_MAX: usize = 6;
 /// With more nodes than this, each is a dot, because there is no room for links and texts.
 pub(crate) const DRAWN_MAX: usize = 15;

@@ -286,7 +286,7 @@ impl Sheet<'_> {
             let wanted = (x.min(self.width - half - 1.0).max(half + 1.0), y);
             let is_on_canvas =
                 |(x, y): Point| x > half && x < self.width - half && y > radius && y < self.width * ASPECT - radius;
-            match room.take(wanted, (half, radius), 4.0 * radius, &is_on_canvas) {
+            match room.take(wanted, (half + 2.0, radius + 2.0), 5.5 * radius, &is_on_canvas) {
                 Some(place) => pills.push((flight, word, place, half)),
                 None => self.dot(flight, 1.0),
             }

@@ -1,11 +1,11 @@
 //! The counts beside candidates and leaders: slots that fill as answers arrive.
 
+use js_sys::Math;
 use leptos::html::Div;
 use leptos::prelude::*;
-use raft_core::{NodeId, Role};
+use raft_core::{Duration, NodeId, Role};
 use story::cluster::Node;
-use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement};
+use web_sys::Element;
 
 use crate::control::browser;
 use crate::state::ring::count::{Count, Counted, count};
@@ -13,17 +13,18 @@ use crate::state::stage::log_table;
 use crate::views::common::canvas;
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{Item, Text, current, item, list};
-use crate::views::ring::free_room::Room;
+use crate::views::ring::free_room::{self, Point, Room};
 use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
+use crate::views::ring::wall_geometry::{Group, walled_groups};
 
 /// What a count must not cover.
 const TAKEN: &str = ".node, .node-term, .node-caption, .node-more, .side-size, .you, .tickets, .you-says";
 /// The buttons in the corners of the panel.
 pub(super) const CORNERS: &str = ".cluster > button, .tools > *, .ring-foot";
-/// The gap around a count, as a part of a node's radius. It clears the light around a node, and in a small ring the arc of the timer.
-const GAP: f64 = 0.55;
-const SMALL_GAP: f64 = 0.22;
-const SMALL_RING_PX: f64 = 420.0;
+/// The gap around a count, as a part of a node's radius. It clears the light around a node.
+const GAP: f64 = 0.27;
+/// At the end of a run, a sentence that is older than this says nothing about the count.
+const TOLD_MAX: Duration = Duration::from_millis(5);
 
 /// A count with its texts.
 #[derive(Clone, PartialEq)]
@@ -43,7 +44,13 @@ pub(crate) fn Counts(source: Source) -> impl IntoView {
     let arrange = move || {
         if all.try_with_untracked(|all| !all.is_empty()) == Some(true) {
             browser::after(0, move || {
-                if layer.try_get_untracked().flatten().and_then(|layer| place_all(&layer)) == Some(true) {
+                if layer.try_get_untracked().flatten().and_then(|layer| {
+                    place_all(
+                        &layer,
+                        &source.peek(|screen| walled_groups(&screen.cluster.sides(), screen.cluster.nodes().count())),
+                    )
+                }) == Some(true)
+                {
                     // The pills make way.
                     source.peek(|screen| screen.page().into_iter().for_each(|page| page.redraw()));
                 }
@@ -68,10 +75,10 @@ fn shown(screen: &Screen) -> Vec<Shown> {
     }
     // At full speed a count would only flicker, unless its leader is stuck.
     let is_fast = screen.is_calm() && screen.page().is_some_and(|page| page.slowed().is_none());
-    let told = screen
-        .page()
-        .filter(|_| !is_fast)
-        .and_then(|page| page.shown_sentence());
+    let told = screen.page().filter(|_| !is_fast).and_then(|page| {
+        page.shown_sentence()
+            .filter(|told| !page.shows_other_end() || screen.at().since(told.at) <= TOLD_MAX)
+    });
     let lanes = screen.page().map(|page| page.shown_lanes());
     let is_stuck = |leader: &Node| {
         !cluster
@@ -152,8 +159,9 @@ fn slots(count: &Count, position: usize) -> Vec<Item> {
     name.into_iter().chain((0..row.all).map(slot)).collect()
 }
 
-/// Puts each count on the free place nearest to its node, outside of the ring if possible. Returns whether one has moved.
-fn place_all(layer: &Element) -> Option<bool> {
+/// Puts each count on a free place beside its node, and on its side of the walls. Where the whole count has none, its slots stand alone.
+/// Returns whether one has moved.
+fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
     let ring = layer.parent_element()?;
     let (stage, space) = (
         ring.get_bounding_client_rect(),
@@ -168,53 +176,50 @@ fn place_all(layer: &Element) -> Option<bool> {
     if let Ok(Some(panel)) = ring.closest(".cluster") {
         room.avoid(&ring, &panel, CORNERS);
     }
-    let gap = node_radius(nodes) * width * if width < SMALL_RING_PX { SMALL_GAP } else { GAP };
+    let gap = node_radius(nodes) * width * GAP;
     for element in browser::find_all(layer, ".count") {
-        let id: u8 = element.get_attribute("data-count")?.parse().ok()?;
-        let (own, size) = (centre(id), element.get_bounding_client_rect());
-        let half = (size.width() / 2.0 + gap, size.height() / 2.0 + gap);
-        let least = (
-            space.left() - stage.left() + size.width() / 2.0,
-            space.top() - stage.top() + size.height() / 2.0,
-        );
-        let most = (
-            least.0 + space.width() - size.width(),
-            least.1 + space.height() - size.height(),
-        );
-        let is_inside = |(x, y): (f64, f64)| (least.0..=most.0).contains(&x) && (least.1..=most.1).contains(&y);
-        let distance =
-            |(x, y): (f64, f64), node: (f64, f64)| ((x - node.0).abs() - half.0).max((y - node.1).abs() - half.1);
-        let is_beside = |place| {
-            is_inside(place)
-                && (1..=nodes as u8).all(|other| distance(place, centre(other)) + 1.0 >= distance(place, own))
-        };
-        let outwards = (
-            (own.0 - width / 2.0 - 1.0).signum() * half.0,
-            (own.1 - width * ASPECT / 2.0).signum() * half.1 / 2.0,
-        );
-        let wanted = (
-            (own.0 + outwards.0).max(least.0).min(most.0),
-            (own.1 + outwards.1).max(least.1).min(most.1),
-        );
-        let place = room
-            .take(wanted, half, width / 1.5, &is_beside)
-            .or_else(|| room.take(wanted, half, width, &is_inside));
-        let shift = place.map(|(x, y)| {
-            format!(
-                "{}px {}px",
-                (x - size.width() / 2.0) as i32,
-                (y - size.height() / 2.0) as i32
-            )
-        });
-        if shift != element.get_attribute("data-placed") {
-            has_moved = true;
-            let _ = match shift {
-                Some(shift) => HtmlElement::style(element.unchecked_ref())
-                    .set_property("translate", &shift)
-                    .and(element.set_attribute("data-placed", &shift)),
-                None => element.remove_attribute("data-placed"),
+        let own = centre(element.get_attribute("data-count")?.parse().ok()?);
+        // From the best to the last resort: whether it is short, the gap, and whether it must be beside its node.
+        let attempts = [
+            (false, gap, true),
+            (false, 0.0, true),
+            (true, 0.0, true),
+            (true, 0.0, false),
+        ];
+        let shift = attempts.into_iter().find_map(|(is_short, gap, must_be_beside)| {
+            let _ = element.toggle_attribute_with_force("data-short", is_short);
+            let size = element.get_bounding_client_rect();
+            let half = (size.width() / 2.0, size.height() / 2.0);
+            let least = (space.left() - stage.left() + half.0, space.top() - stage.top() + half.1);
+            let most = (
+                least.0 + space.width() - size.width(),
+                least.1 + space.height() - size.height(),
+            );
+            let is_inside = |(x, y): Point| (least.0..=most.0).contains(&x) && (least.1..=most.1).contains(&y);
+            let distance = |(x, y): Point, node: Point| {
+                Math::hypot(
+                    ((x - node.0).abs() - half.0).max(0.0),
+                    ((y - node.1).abs() - half.1).max(0.0),
+                )
             };
-        }
+            let is_behind = |wall: &Group, (x, y): Point| wall.has_outside((x / width, y / width));
+            let is_beside = |place: Point| {
+                walls.iter().all(|wall| is_behind(wall, place) == is_behind(wall, own))
+                    && (1..=nodes as u8).all(|other| distance(place, centre(other)) + 1.0 >= distance(place, own))
+            };
+            let outwards = (
+                (own.0 - width / 2.0 - 1.0).signum() * half.0,
+                (own.1 - width * ASPECT / 2.0).signum() * half.1 / 2.0,
+            );
+            let wanted = (
+                (own.0 + outwards.0).max(least.0).min(most.0),
+                (own.1 + outwards.1).max(least.1).min(most.1),
+            );
+            let is_allowed = |place| is_inside(place) && (!must_be_beside || is_beside(place));
+            let (x, y) = room.take(wanted, (half.0 + gap, half.1 + gap), width / 1.5, &is_allowed)?;
+            Some(format!("{}px {}px", (x - half.0) as i32, (y - half.1) as i32))
+        });
+        has_moved |= free_room::shift(&element, "translate", shift);
     }
     Some(has_moved)
 }

@@ -8,6 +8,7 @@ use std::rc::Rc;
 
 use leptos::html::Canvas;
 use leptos::prelude::*;
+use page_protocol::Area;
 use raft_core::Instant;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlElement, PointerEvent, WheelEvent};
@@ -29,7 +30,7 @@ const TITLE_FONT: &str = "650 15px system-ui, sans-serif";
 /// The room between two titles, in pixels.
 const TITLE_GAP_PX: f64 = 20.0;
 /// The room for the word "now" after the end of the axis, in pixels.
-const NOW_PX: f64 = 64.0;
+const NOW_PX: f64 = 76.0;
 /// The room of the button *More* at the end of the titles, in pixels.
 const FOLD_BUTTON_PX: i32 = 76;
 /// The same for a time in seconds.
@@ -41,6 +42,7 @@ const DRAG_PX: f64 = 5.0;
 #[component]
 pub(crate) fn Episodes() -> impl IntoView {
     let canvas = NodeRef::<Canvas>::new();
+    let seen_px = RwSignal::new(0);
     let offered_time = Memo::new(|_| {
         learning().lesson.track();
         app().signals.story.track();
@@ -49,7 +51,8 @@ pub(crate) fn Episodes() -> impl IntoView {
     let titles = list(Box::new(move || {
         let app = app();
         app.signals.story.track();
-        offered_time.track();
+        learning().lesson.track();
+        seen_px.track();
         let (axis, story) = (axis(&app), app.shown_story());
         let placed = axis.starts().filter_map(|(number, x)| {
             let episode = story.episodes().iter().find(|it| it.number == number)?;
@@ -64,7 +67,12 @@ pub(crate) fn Episodes() -> impl IntoView {
             .zip(body())
             .filter(|_| !app().is_unfolded(Part::Timeline))
         {
+            if seen_px.get_untracked() != body.client_width() {
+                seen_px.set(body.client_width());
+            }
             draw(&canvas, &body, &width, &followed);
+            // The titles of a frame are in the document only after it.
+            browser::after(0, move || hide_cut_titles(&body));
         }
     });
     if let Some(body) = body() {
@@ -123,7 +131,7 @@ fn axis(app: &App) -> FoldedAxis {
     }
     let (story, now) = (app.shown_story(), app.story_end());
     let all = story.episodes();
-    let spans = all[all.len().saturating_sub(EPISODES_SHOWN)..]
+    let spans = all[all.len().saturating_sub(pointed_at(app).unwrap_or(EPISODES_SHOWN))..]
         .iter()
         .map(|episode| Span {
             number: episode.number,
@@ -132,7 +140,18 @@ fn axis(app: &App) -> FoldedAxis {
             until: episode.ended.unwrap_or(now),
             title_px: title_width(&translated(&episode.title)) + TITLE_GAP_PX,
         });
-    FoldedAxis::new(spans, now, GUTTER_PX + TITLE_GAP_PX)
+    let axis = FoldedAxis::new(spans, now, GUTTER_PX + TITLE_GAP_PX);
+    match pointed_at(app).and(body()) {
+        Some(body) => axis.squeezed(f64::from(body.client_width()) - NOW_PX),
+        None => axis,
+    }
+}
+
+/// Returns how many of the last episodes must be in view together, if a step of a lesson points at the timeline.
+fn pointed_at(app: &App) -> Option<usize> {
+    let step = (learning().lesson).with_untracked(|view| Some(view.as_ref()?.bookmark.step))?;
+    app.shows_run_of(|view| view.lights.area == Some(Area::Timeline))
+        .then_some(if step == 0 { EPISODES_SHOWN } else { 2 })
 }
 
 /// Returns the width of a title in pixels. It depends on the fonts of the system.
@@ -219,7 +238,6 @@ fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, follo
         let wanted = left.max(x + NOW_PX - seen).min(x - GUTTER_PX - TITLE_GAP_PX);
         body.set_scroll_left(wanted.ceil() as i32);
     }
-    hide_cut_titles(body);
     let last = match offered(&app) {
         Some((_, last)) => (last, clock(last)),
         None if app.other_story().is_some() => (app.story_end(), "the end".to_owned()),
@@ -228,15 +246,18 @@ fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, follo
     lanes::paint(canvas, &app, &axis, f64::from(body.scroll_left()), last);
 }
 
-/// Marks the titles that an edge of the timeline would cut.
+/// Marks the titles that an edge of the timeline, or the title before them, would cut.
 fn hide_cut_titles(body: &HtmlElement) {
-    let (left, right) = (
+    let (mut left, right) = (
         body.scroll_left(),
         body.scroll_left() + body.client_width() - FOLD_BUTTON_PX,
     );
     let mut next = browser::find(".episode-titles button");
     while let Some(title) = next {
         let is_cut = title.offset_left() < left || title.offset_left() + title.offset_width() > right;
+        if !is_cut {
+            left = title.offset_left() + title.offset_width();
+        }
         let _ = title.class_list().toggle_with_force("cut", is_cut);
         next = title.next_element_sibling().map(JsCast::unchecked_into);
     }

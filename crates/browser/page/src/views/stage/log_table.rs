@@ -30,9 +30,8 @@ use crate::views::ring::geometry::DRAWN_MAX;
 const PLACES: usize = 3;
 /// The height of the line of the terms, in the unit of the table's widths. The style sheet sets it.
 const TERMS_HEIGHT: i32 = 15;
-/// Below these widths, a heading has no room for the word "term", and for a number.
-const WORD_WIDTH_MIN: u32 = 42;
-const NUMBER_WIDTH_MIN: u32 = 16;
+/// Below this width, a heading has no room for a number.
+const NUMBER_WIDTH_MIN: u32 = 14;
 
 type Table = Memo<log_table::LogTable>;
 
@@ -95,7 +94,7 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
             </div>
             <p class="sr-only">{source.text(|screen| if screen.is_unfolded(Part::Logs) { summary(screen.cluster) } else { String::new() })}</p>
             <div class="log-row terms" aria-hidden="true">
-                <b></b><span class="entries" node_ref=terms>{headings}</span>
+                <b>"term"</b><span class="entries" node_ref=terms>{headings}</span>
                 <span class="progress"><span data-word="match">"match"</span><span data-word="next">"next"</span></span>
                 <span class="own-queue" hidden=source.flag(|screen| screen.queue().is_none())>"its queue"</span>
             </div>
@@ -107,8 +106,9 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
             <div class="log-foot">
                 <p class="log-key" hidden=source.flag(is_early)>
                     <span data-word="committed"><i class="firm"></i>"committed"</span><span data-word="uncommitted"><i></i>"not yet"</span>
-                    <span data-word="no-op"><i class="no-op"></i>"new leader"</span><span data-word="configuration"><i class="new-members"></i>"members"</span>
-                    <span data-word="session"><i class="set-up"></i>"preparation"</span>
+                    <span data-word="term">"numbers: terms"</span><span data-word="snapshot"><i class="snapshot"></i>"snapshot"</span>
+                    <span data-word="configuration"><i class="new-members"></i>"members"</span><span data-word="no-op"><i class="no-op"></i>"new leader"</span>
+                    <span data-word="session"><i class="set-up"></i>"preparation"</span><span data-word="writing"><i class="unflushed"></i>"being written"</span>
                 </p>
                 {source.is_page().then(|| log_tools::slider(scroll))}
             </div>
@@ -175,7 +175,6 @@ fn heading((position, (terms, width)): (usize, &(Vec<Term>, u32))) -> Item {
         move || {
             let name = |term: &Term| {
                 let words = match width {
-                    WORD_WIDTH_MIN.. if terms.len() == 1 => term.to_string(),
                     NUMBER_WIDTH_MIN.. => term.0.to_string(),
                     _ => String::new(),
                 };

@@ -62,6 +62,9 @@ fn said(app: &App) -> Said {
     if let Some(why) = slow_start(app) {
         return plain(why.to_string());
     }
+    if let Some(prompt) = prompt(app) {
+        return plain(prompt);
+    }
     if is_first_screen(app) {
         return plain(match app.shown().members_only().count() {
             1 => "One computer keeps a queue. Try to break it.".to_owned(),
@@ -73,9 +76,6 @@ fn said(app: &App) -> Said {
             7 => "Seven computers keep one queue. Try to break it.".to_owned(),
             count => format!("{count} computers keep one queue. Try to break it."),
         });
-    }
-    if let Some(prompt) = prompt(app) {
-        return plain(prompt);
     }
     let Some(place) = app.shown_place() else {
         // The run of a lesson can be calm up to its step.
@@ -110,6 +110,9 @@ fn said(app: &App) -> Said {
 /// Returns what stands in place of a sentence while a lesson speaks: a hint for its question, or the title of its step.
 fn prompt(app: &App) -> Option<String> {
     let view = learning().lesson.read_untracked();
+    if is_first_screen(app) {
+        return Some(view.as_ref()?.title.clone());
+    }
     let view = view
         .as_ref()
         .filter(|_| app.shows_other_end() && app.shows_run_of(|_| true))?;

@@ -4,16 +4,20 @@ use std::cell::Cell;
 use std::f64::consts::PI;
 
 use js_sys::Math;
+use leptos::html::Div;
 use leptos::prelude::*;
 use story::Suggestion;
 use story::cluster::Side;
 use story::diagnosis::strength;
-use web_sys::MouseEvent;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement, MouseEvent};
 
 use crate::control::app::{App, app};
+use crate::control::browser;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, flag, item, list, text};
 use crate::views::queue::queue_box;
+use crate::views::ring::free_room::{self, Room};
 use crate::views::ring::geometry::{ASPECT, RADIUS, around, node_radius};
 use crate::views::ring::links;
 use crate::views::ring::wall_geometry::{Group, groups, open_side, walled_groups};
@@ -98,14 +102,54 @@ pub(crate) fn Walls(source: Source) -> impl IntoView {
             .filter_map(|position| label(sides, position, *count))
             .collect()
     }));
+    let layer = NodeRef::<Div>::new();
+    source.on_frame(Box::new(move || {
+        // The labels of a frame are in the document only after it.
+        if shown.try_with_untracked(|(sides, _)| !sides.is_empty()) == Some(true) {
+            browser::after(0, move || {
+                if layer
+                    .try_get_untracked()
+                    .flatten()
+                    .and_then(|layer| clear_labels(&layer))
+                    == Some(true)
+                {
+                    app().redraw();
+                }
+            });
+        }
+    }));
     view! {
-        <div class="walls" hidden=flag(move |_| shown.read().0.is_empty())>
+        <div class="walls" node_ref=layer hidden=flag(move |_| shown.read().0.is_empty())>
             <svg viewBox=format!("-0.1 -0.1 1.2 {}", ASPECT + 0.2) aria-hidden="true">
                 <path class="ground" d=outlines(true) /><path class="wall" d=outlines(false) />
             </svg>
             {labels}
         </div>
     }
+}
+
+/// Moves each label off the nodes and their words. One without room is hidden. Returns whether one has moved.
+fn clear_labels(layer: &Element) -> Option<bool> {
+    let ring = layer.parent_element()?;
+    let (mut room, mut has_moved) = (
+        Room::around(&ring, ".node, .node-term, .node-caption, .node-more"),
+        false,
+    );
+    for label in browser::find_all(layer, ".side-size") {
+        let label: &HtmlElement = label.unchecked_ref();
+        let wanted = (f64::from(label.offset_left()), f64::from(label.offset_top()));
+        let half = (
+            f64::from(label.offset_width()) / 2.0,
+            f64::from(label.offset_height()) / 2.0,
+        );
+        let place = room.take(wanted, half, f64::from(ring.client_width()) * LABEL_WIDER, &|_| true);
+        has_moved |= free_room::shift(
+            label,
+            "transform",
+            place.map(|(x, y)| format!("translate({:.0}px, {:.0}px)", x - wanted.0, y - wanted.1)),
+        );
+    }
+    Some(has_moved)
 }
 
 /// Returns the wall around a group as a path of SVG; with `is_closed`, the ground behind the wall.

@@ -68,6 +68,8 @@ pub(crate) fn You(source: Source) -> impl IntoView {
         let free = source.peek(|screen| free_place(screen, &you));
         if free != place.get_untracked() {
             place.set(free);
+            // Counts and pills make way.
+            app().redraw();
         }
     };
     source.on_frame(Box::new(move || {
@@ -140,7 +142,7 @@ pub(crate) fn You(source: Source) -> impl IntoView {
             <div aria-hidden="true">{message}</div>
             <button class=part(|it| if it.is_at_cut { "you at-cut" } else { "you" }.to_owned()) node_ref=button data-do="you" data-word="client"
                 aria-label=part(|it| it.name.clone()) title=part(|it| it.name.clone())
-                on:click=click on:keydown=key on:pointerdown=widgets::on(press)
+                on:click=click on:keydown=key on:transitionend=widgets::on(|_: web_sys::TransitionEvent| app().redraw()) on:pointerdown=widgets::on(press)
                 on:pointermove=widgets::on(move |event: PointerEvent| drag(&event, dragged))
                 on:pointerup=release(true) on:pointercancel=release(false)>"You"</button>
             <ol class=part(|it| if it.place.1 > ASPECT * 0.7 { "tickets above" } else { "tickets" }.to_owned())
@@ -229,7 +231,7 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
         let is_in_sight = (x - stage_px / 2.0).abs() + half.0 < space_px / 2.0 && y > 0.0 && y < stage_px * ASPECT;
         is_in_sight && (walls.iter()).all(|wall| wall.has_outside(in_parts((x, y))) == wall.has_outside(wanted))
     };
-    let mut room = Room::around(&ring, ".node, .node-term, .node-caption, .side-size");
+    let mut room = Room::around(&ring, ".node, .node-term, .node-caption, .node-more, .side-size");
     if let Ok(Some(panel)) = ring.closest(".cluster") {
         room.avoid(&ring, &panel, super::counts::CORNERS);
     }

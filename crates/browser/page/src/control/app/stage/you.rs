@@ -74,10 +74,17 @@ impl App {
 
     /// Returns what the journal says of the shown instant, with what the person has chosen there.
     pub(crate) fn viewpoint(&self) -> Viewpoint {
+        let (journal, at) = (self.shown_journal(), self.shown_at());
+        // The learner is the client of a lesson.
+        let told = if self.shows_lesson() {
+            journal.viewpoint_of(at, |_| true)
+        } else {
+            journal.viewpoint(at)
+        };
         Viewpoint {
             place: Some(self.your_node()),
             queue: self.your_queue(),
-            ..self.shown_journal().viewpoint(self.shown_at())
+            ..told
         }
     }
 

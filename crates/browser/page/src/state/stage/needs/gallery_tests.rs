@@ -42,17 +42,41 @@ fn no_step_names_a_control_or_mark_that_the_stage_lacks() {
     let languages = [
         (
             "en",
-            ["console", "panel", "diamond", "row of terms", "▶", "inspector"],
+            [
+                "console",
+                "panel",
+                "diamond",
+                "row of terms",
+                "▶",
+                "inspector",
+                "wide box",
+                "pale",
+                "as dots",
+                "play on",
+                "above the ring",
+            ],
             "start load",
         ),
         (
             "de",
-            ["konsole", "panel", "raute", "zeile der terms", "▶", "inspektor"],
+            [
+                "konsole",
+                "panel",
+                "raute",
+                "zeile der terms",
+                "▶",
+                "inspektor",
+                "breite kasten",
+                "blasse",
+                "als punkte",
+                "spiel weiter",
+                "über dem ring",
+            ],
             "last starten",
         ),
     ];
     let mut missing = Vec::new();
-    for (language, of_workbench, load) in languages {
+    for (language, absent, load) in languages {
         for (name, lesson) in cards(language) {
             let played = lessons::play(&lesson, &mut Simulation::new(&lesson.setup)).unwrap();
             let texts = step_texts(language, &name);
@@ -62,7 +86,7 @@ fn no_step_names_a_control_or_mark_that_the_stage_lacks() {
                     lights: step.lights,
                     ..LessonView::default()
                 };
-                let mut lacking = of_workbench.to_vec();
+                let mut lacking = absent.to_vec();
                 lacking.extend((!parts(&view).contains(&"load")).then_some(load));
                 lacking.retain(|word| text.contains(word));
                 missing.extend(lacking.iter().map(|word| format!("{language}/{name}: {word}")));
