@@ -62,12 +62,11 @@ try {
   // Without storage, the page uses the system's theme and the original sizes.
 }
 
-// See `control/layout.rs`. A shared instant and a single panel open unfolded, and an episode folded.
+// See `control/layout.rs`. A shared instant and a frame open unfolded, and an episode folded.
 const query = new URLSearchParams(location.search);
 const link = /^#(?:%20)*(run|episode|what-if)(=|%3D)/.exec(location.hash)?.[1];
 if (link) document.documentElement.dataset.link = link;
-const isPanel = query.has("embed") && query.get("embed") !== "lesson";
-const preset = [query.get("view"), (link === "run" || isPanel) && "workbench", (link || query.has("embed")) && "simple", storedParts === null && storedPreset]
+const preset = [query.get("view"), (link === "run" || query.has("embed")) && "workbench", link && "simple", storedParts === null && storedPreset]
   .find((name) => name === "simple" || name === "workbench");
 document.documentElement.dataset.view = preset ?? "simple";
 document.documentElement.dataset.unfolded = { simple: "", workbench: "queue logs timeline tools" }[preset] ?? storedParts ?? "";

@@ -95,9 +95,9 @@ fn contrast_of_a_link(page: &Page) -> f64 {
 /// Asserts that the texts below the nodes touch neither each other nor the line below the ring.
 #[track_caller]
 fn labels_are_apart(page: &Page) {
-    is_whole(page, ".node-term");
+    is_whole(page, ".node-term, .node-caption");
     let touching = page.eval(
-        "const boxes = [...document.querySelectorAll('.node-term, .ring-foot')].map((e) => e.getBoundingClientRect());
+        "const boxes = [...document.querySelectorAll('.node-term, .node-caption, .ring-foot')].map((e) => e.getBoundingClientRect());
          return boxes.filter((a) => boxes.some((b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)).length;",
     );
     assert_eq!(touching, 0);

@@ -91,7 +91,7 @@ fn digits_crash_nobody_from_elsewhere(page: &Page) {
     page.leader_within(5.0);
     let before = boots(page);
     page.press("push 1 1");
-    page.click("#command-hint");
+    page.click(".commands h3");
     page.press("push 1 2");
     page.click("[aria-label=Command]");
     page.press("push 1 3");

@@ -176,7 +176,9 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
         says(page, ".answers", "Node 3");
         page.tap(".node[data-node='3']");
         says(page, ".reply", "Right.");
-        assert_eq!(page.eval("return document.documentElement.scrollWidth"), 380);
+        let with_scroll_bar =
+            "const root = document.documentElement; return root.scrollWidth + innerWidth - root.clientWidth";
+        assert_eq!(page.eval(with_scroll_bar), 380);
 
         // `tests/all/situations.rs` of the crate `page` checks the steps of this situation.
         page.tap(".top .learn");

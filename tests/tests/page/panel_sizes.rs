@@ -7,10 +7,10 @@ use crate::opening::recorder_is_there;
 use crate::simple_layout::EVERYTHING;
 use crate::time::{back_to_now, look, now_us, presses};
 
-/// Returns every panel with its place and size. Of the top line, it has the buttons.
+/// Returns every panel with its place and size. Of the top line, it has all but the notes that come and go.
 fn sizes(page: &Page) -> Value {
     page.eval(
-        "return [...document.querySelectorAll('main > *, section[aria-label], .top > :is(button, details)')].filter((e) => e.offsetParent).map((e) => {
+        "return [...document.querySelectorAll('main > *, section[aria-label], .top > :not(.circumstances)')].filter((e) => e.offsetParent).map((e) => {
            const { x, y, width, height } = e.getBoundingClientRect();
            return `${e.getAttribute('aria-label') ?? e.className}: ${[x, y, width, height].map(Math.round)}`;
          }).filter((text) => !text.startsWith('Inside'))",
@@ -51,10 +51,13 @@ fn no_panel_moves_whatever_happens() {
             page.click_text("[role=tab]", "Story");
             page.click_text("summary", "Load");
             page.click_text("button", "Start load");
-            page.eval("document.querySelector('.load').open = false");
+            // A person has opened this list, so the panel has grown.
+            let with_list = sizes(page);
             wait_until(20.0, "logs that are longer than their panel", || {
                 page.status().commit_index > 60
             });
+            assert_eq!(sizes(page), with_list, "under load, at {width} × {height}");
+            page.click(".load summary");
             same("under load");
         });
     }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 use tests::{Page, as_first_visitor, drive, eventually, wait_until};
 
+use crate::geometry::{go_to_sentence, open_lesson, sentences};
 use crate::learning::{says, says_in_passing};
 
 const SIZES: [(u32, u32); 7] = [
@@ -234,6 +235,20 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
     }
 }
 
+#[test]
+fn a_step_ends_with_the_sentence_of_its_instant() {
+    drive("?nodes=1", |page| {
+        for (lesson, sentence) in [
+            ("five-copies", "The new queue exists"),
+            ("when-the-leader-fails", "42 joins the queue"),
+        ] {
+            open_lesson(page, &format!("view=simple&learn={lesson}"));
+            go_to_sentence(page, sentences(page).len() - 1);
+            says(page, ".sentence", sentence);
+        }
+    });
+}
+
 /// Walks through the steps of the open lesson.
 struct Walk<'a> {
     page: &'a Page,
@@ -289,7 +304,7 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
     drive("?view=simple&learn=five-copies", |page| {
         page.resize(1440, 900);
         let walk = Walk::begin(page, "Five copies");
-        says(page, ".sentence", "Five computers");
+        says(page, ".sentence[data-prompt]", "Five computers");
         walk.press("Next");
         says(page, ".lesson-body", "Which node notes it first?");
         says(page, ".sentence", "What do you predict?");

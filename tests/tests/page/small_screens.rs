@@ -35,12 +35,15 @@ pub(crate) fn the_command_line_is_always_in_sight(page: &Page, width: u32, heigh
         page.submit(&format!("push 99 {number}"));
     }
     toggle_load_panel(page);
+    page.type_into("[aria-label=Command]", "p");
+    assert_ne!(page.text("#command-hint"), "");
     let hidden_px = page.eval(
         "const bottom = (name) => document.querySelector(name).getBoundingClientRect().bottom;
-         return Math.max(bottom('.cmd') - bottom('.commands'), bottom('.commands') - innerHeight);",
+         return Math.max(bottom('#command-hint') - bottom('.commands'), bottom('.commands') - innerHeight);",
     );
     let hidden_px = hidden_px.as_f64().unwrap();
     assert!(hidden_px <= 0.5, "{hidden_px} px out of sight at {width} × {height}");
+    page.press(char::from(thirtyfour::Key::Backspace).to_string());
     toggle_load_panel(page);
 }
 

@@ -97,4 +97,11 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     );
     page.click("[data-do=close-card]");
     page.shows_within(5.0, ".story", "You crashed");
+    wait_until(5.0, "a suggestion", || {
+        // The suggestion depends on whether that node has led.
+        let next = page
+            .eval("return document.querySelector('.next-step').textContent")
+            .to_string();
+        next.contains("Start Node 2") || next.contains("What if Node 2 misses them?")
+    });
 }

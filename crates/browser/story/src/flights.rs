@@ -142,12 +142,6 @@ impl Flight {
     pub fn term(&self) -> Term {
         self.summary.term()
     }
-
-    /// Returns a label of one or two words for the ring.
-    pub fn label(&self) -> String {
-        let held = if self.ends == Instant::NEVER { " held" } else { "" };
-        self.summary.label() + held
-    }
 }
 
 impl Flights {

@@ -99,7 +99,7 @@ fn node_near(x: f64, y: f64) -> Option<(NodeId, bool)> {
     })
 }
 
-/// The button *Start all* .
+/// The button *Start all*.
 #[component]
 pub(crate) fn StartAll() -> impl IntoView {
     let all_run = flag(|app| app.shown().members_only().all(Node::runs));
@@ -135,8 +135,7 @@ pub(crate) fn RingFoot() -> impl IntoView {
             .or_else(|| have_changed(&cluster).then(|| cluster.configuration().to_string()))
             .unwrap_or_else(|| traffic().to_string())
     };
-    view! {
-    <span class=text(|app| {
+    let class = text(|app| {
         let cluster = app.shown();
         let class = match deposed_leader(&cluster) {
             _ if app.change_progress().is_some() => "lags changing",
@@ -146,8 +145,8 @@ pub(crate) fn RingFoot() -> impl IntoView {
             None => "",
         };
         class.to_owned()
-    })>{text(sentence)}</span>
-    }
+    });
+    view! { <span class=class>{text(sentence)}</span> }
 }
 
 /// Reports whether the members have changed since the cluster was founded.

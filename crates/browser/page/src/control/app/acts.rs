@@ -57,7 +57,7 @@ impl App {
         if let Some(act) = Act::of(&act).filter(|_| is_noted_here) {
             // As with the other settings, a lesson does not tell these.
             self.note_act(
-                if matches!(act, Act::Set(_)) && !self.can_take_sides() {
+                if matches!(act, Act::Set(_)) && self.shows_lesson() {
                     Author::Page
                 } else {
                     Author::Person

@@ -1,4 +1,4 @@
-//! Which queue the folded page shows, and which of its items.
+//! Which queue the page shows, and which of its items.
 
 use ftqueue::{Label, Operation, QueueId, Write};
 use node::protocol::QueueSummary;
@@ -33,7 +33,7 @@ pub fn are_only_on_disks(cluster: &Cluster) -> bool {
         && running.all(|status| status.last_applied == status.snapshot_index && status.last_applied < committed)
 }
 
-/// Returns the queue that the folded page shows: the wanted one, or else the first one that does not have the label
+/// Returns the queue that the page shows: the wanted one, or else the first one that does not have the label
 /// `hidden`.
 pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueName>, hidden: Label) -> Option<&QueueSummary> {
     let queues = queues(cluster);

@@ -65,6 +65,6 @@ fn Circumstances() -> impl IntoView {
                     {text(|app| app.too_busy().map(|busy| format!("Too busy: slow to {} %", (busy.speed * 1e3).round() / 10.0)).unwrap_or_default())}
                 </button>
             </span>
-            </div>
+        </div>
     }
 }

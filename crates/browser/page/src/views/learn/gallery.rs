@@ -20,7 +20,7 @@ use crate::views::share;
 /// What the dialog *Alter* offers.
 const ALTERATIONS: &str = "Change a nextIndex, cut a log, or let a removed leader step down early";
 
-/// The button that shows or hides the gallery: in the top line, and among the tabs of a narrow window.
+/// The button that shows or hides the gallery.
 #[component]
 pub(crate) fn LearnButton() -> impl IntoView {
     let toggle = act(|| {

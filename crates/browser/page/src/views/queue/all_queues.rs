@@ -4,12 +4,11 @@ use leptos::prelude::*;
 use node::protocol::{QUEUES_SHOWN_MAX, QueueSummary};
 use raft_core::NodeId;
 use story::cluster::{Cluster, Node};
-use story::diagnosis::queue_source;
 use web_sys::{Element, Event};
 
 use super::queue_box::item_views;
 use crate::control::app::app;
-use crate::control::load;
+use crate::control::{browser, load};
 use crate::state::queue::no_queues::no_queues;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, item, list};
@@ -44,9 +43,14 @@ pub(super) fn AllQueues() -> impl IntoView {
     }
 }
 
+/// Opens the list.
+pub(crate) fn open() {
+    browser::find(".all-queues").map(|list| list.set_attribute("open", ""));
+}
+
 fn rows(cluster: &Cluster, chosen: Option<NodeId>) -> Vec<Item> {
     let note = |text: String| item(text.clone(), move || view! { <p>{text}</p> });
-    let node = chosen.and_then(|id| cluster.node(id)).or_else(|| queue_source(cluster));
+    let node = chosen.and_then(|id| cluster.node(id)).or_else(|| usual_node(cluster));
     let Some(node) = node.filter(|node| node.queues.count > 0) else {
         return vec![note(no_queues(cluster, node).text().to_owned())];
     };
@@ -58,6 +62,12 @@ fn rows(cluster: &Cluster, chosen: Option<NodeId>) -> Vec<Item> {
     rows.extend(later.iter().chain(first).map(|queue| row(queue.clone(), node.id)));
     rows.extend((more > 0).then(|| note(format!("and {more} more queues"))));
     rows
+}
+
+/// Returns the leader, or else the node that has applied most. A running node comes before a crashed one.
+fn usual_node(cluster: &Cluster) -> Option<&Node> {
+    let rank = |node: &&Node| (node.is_up(), node.status.as_ref().map(|status| status.last_applied));
+    cluster.leader().or_else(|| cluster.nodes().max_by_key(rank))
 }
 
 fn origin(node: &Node) -> String {

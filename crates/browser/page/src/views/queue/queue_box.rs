@@ -102,7 +102,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
 fn show_all(event: &web_sys::MouseEvent) {
     if event_target::<web_sys::Element>(event).class_list().contains("more") {
         app().unfold(Part::Queue, true);
-        browser::find(".all-queues").map(|list| list.set_attribute("open", ""));
+        super::all_queues::open();
     }
 }
 

@@ -24,8 +24,14 @@ impl Room {
         room
     }
 
-    /// Also keeps clear of these elements of a `parent` around the ring.
-    pub(crate) fn avoid(&mut self, ring: &web_sys::Element, parent: &web_sys::Element, selector: &str) {
+    /// Also keeps clear of the buttons and the note in the corners of the ring's panel.
+    pub(crate) fn avoid_corners(&mut self, ring: &web_sys::Element) {
+        if let Ok(Some(panel)) = ring.closest(".cluster") {
+            self.avoid(ring, &panel, ".cluster > button, .tools > *, .ring-foot");
+        }
+    }
+
+    fn avoid(&mut self, ring: &web_sys::Element, parent: &web_sys::Element, selector: &str) {
         let stage = ring.get_bounding_client_rect();
         for element in browser::find_all(parent, selector) {
             let it = element.get_bounding_client_rect();

@@ -12,6 +12,7 @@ use crate::views::common::widgets::{self, act, text};
 
 /// The id of the dialog.
 const DIALOG: &str = "embed-dialog";
+use crate::views::queue::all_queues;
 
 /// What a frame can show: its word in the address, its name, and a good height in pixels.
 const PARTS: [(&str, &str, u32); 5] = [
@@ -31,7 +32,7 @@ pub(crate) fn start() {
         let _ = page.set_attribute("data-embed", word);
         if word == "logs" {
             // This frame shows the queues below the logs.
-            browser::find(".all-queues").map(|list| list.set_attribute("open", ""));
+            all_queues::open();
         }
     }
 }

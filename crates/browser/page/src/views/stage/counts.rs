@@ -19,8 +19,6 @@ use crate::views::ring::wall_geometry::{Group, walled_groups};
 
 /// What a count must not cover.
 const TAKEN: &str = ".node, .node-term, .node-caption, .node-more, .side-size, .you, .tickets, .you-says";
-/// The buttons in the corners of the panel.
-pub(super) const CORNERS: &str = ".cluster > button, .tools > *, .ring-foot";
 /// The gap around a count, as a part of a node's radius. It clears the light around a node.
 const GAP: f64 = 0.27;
 /// At the end of a run, a sentence that is older than this says nothing about the count.
@@ -126,7 +124,7 @@ fn one(all: Memo<Vec<Shown>>, id: NodeId) -> Item {
         view! {
             <div class=says(|it| if it.count.is_decided { "count decided" } else { "count" }.to_owned()) role="img" data-count=id.0.to_string()
                 aria-label=says(|it| format!("{}, {}, {}", it.id, it.words.0, it.words.1)) style:--c=says(|it| canvas::term_variable(it.count.term))>
-                <p><u>{says(|it| it.sign.clone())}</u><b>{says(|it| it.words.0.clone())}</b><span>{says(|it| it.words.1.clone())}</span></p>
+                <p><u>{says(|it| it.sign.clone())}</u><b>{says(|it| it.words.0.clone())}</b><span class="needed">{says(|it| it.words.1.clone())}</span></p>
                 <div>{row(0)}</div><div>{row(1)}</div>
             </div>
         }
@@ -173,9 +171,7 @@ fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
         (x * width, y * width)
     };
     let (mut room, mut has_moved) = (Room::around(&ring, TAKEN), false);
-    if let Ok(Some(panel)) = ring.closest(".cluster") {
-        room.avoid(&ring, &panel, CORNERS);
-    }
+    room.avoid_corners(&ring);
     let gap = node_radius(nodes) * width * GAP;
     for element in browser::find_all(layer, ".count") {
         let own = centre(element.get_attribute("data-count")?.parse().ok()?);

@@ -33,7 +33,7 @@ const TITLE_GAP_PX: f64 = 20.0;
 const NOW_PX: f64 = 76.0;
 /// The room of the button *More* at the end of the titles, in pixels.
 const FOLD_BUTTON_PX: i32 = 76;
-/// The same for a time in seconds.
+/// The room for a time in seconds after the end of the axis, in pixels.
 const CLOCK_PX: f64 = 80.0;
 /// A pointer that moves further than this drags, in pixels.
 const DRAG_PX: f64 = 5.0;
@@ -50,6 +50,9 @@ pub(crate) fn Episodes() -> impl IntoView {
     });
     let titles = list(Box::new(move || {
         let app = app();
+        if app.signals.unfolded.get().has(Part::Timeline) {
+            return Vec::new();
+        }
         app.signals.story.track();
         learning().lesson.track();
         seen_px.track();
@@ -130,8 +133,8 @@ fn axis(app: &App) -> FoldedAxis {
         return FoldedAxis::even(from, last, GUTTER_PX, (seen - GUTTER_PX - CLOCK_PX).max(1.0));
     }
     let (story, now) = (app.shown_story(), app.story_end());
-    let all = story.episodes();
-    let spans = all[all.len().saturating_sub(pointed_at(app).unwrap_or(EPISODES_SHOWN))..]
+    let (all, pointed_at) = (story.episodes(), pointed_at(app));
+    let spans = all[all.len().saturating_sub(pointed_at.unwrap_or(EPISODES_SHOWN))..]
         .iter()
         .map(|episode| Span {
             number: episode.number,
@@ -141,7 +144,7 @@ fn axis(app: &App) -> FoldedAxis {
             title_px: title_width(&translated(&episode.title)) + TITLE_GAP_PX,
         });
     let axis = FoldedAxis::new(spans, now, GUTTER_PX + TITLE_GAP_PX);
-    match pointed_at(app).and(body()) {
+    match pointed_at.and_then(|_| body()) {
         Some(body) => axis.squeezed(f64::from(body.client_width()) - NOW_PX),
         None => axis,
     }

@@ -32,14 +32,17 @@ impl Scroll {
         self.until.get().map_or(last, |until| until.max(first).min(last))
     }
 
+    /// Reports whether the table shows earlier entries.
     pub(super) fn has_left_end(self) -> bool {
         self.until.read().is_some()
     }
 
+    /// Shows the entries up to this one.
     pub(super) fn go_to(self, index: LogIndex) {
         self.until.set((index < span(&app().shown()).1).then_some(index));
     }
 
+    /// Returns to the newest entries.
     pub(super) fn follow_newest(self) {
         self.until.set(None);
     }
@@ -111,5 +114,11 @@ pub(super) fn progress(id: NodeId) -> AnyView {
                 .unwrap_or_default()
         })
     };
-    view! { <span class="progress" data-why=why::of_next_index(None, id)><span title="matchIndex">{value(0)}</span><span title="nextIndex">{value(1)}</span></span> }.into_any()
+    view! {
+        <span class="progress" data-why=why::of_next_index(None, id)>
+            <span title="matchIndex: the last entry that this node has confirmed">{value(0)}</span>
+            <span title="nextIndex: the next entry that the leader sends to this node">{value(1)}</span>
+        </span>
+    }
+    .into_any()
 }

@@ -232,9 +232,7 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
         is_in_sight && (walls.iter()).all(|wall| wall.has_outside(in_parts((x, y))) == wall.has_outside(wanted))
     };
     let mut room = Room::around(&ring, ".node, .node-term, .node-caption, .node-more, .side-size");
-    if let Ok(Some(panel)) = ring.closest(".cluster") {
-        room.avoid(&ring, &panel, super::counts::CORNERS);
-    }
+    room.avoid_corners(&ring);
     let free = room.take(
         (wanted.0 * stage_px, wanted.1 * stage_px),
         half,

@@ -319,7 +319,7 @@ pub(crate) fn SideBySide() -> impl IntoView {
         what_if_button::open();
     });
     view! {
-        <dialog id=DIALOG aria-label="What if…" on:keydown=key on:cancel=widgets::on(|_: web_sys::Event| app().touch()) on:close=closed>
+        <dialog id=DIALOG aria-label="What if…" on:keydown=key on:close=closed>
             {sides.side(0)}{sides.side(1)}
             <p class="pair-ending" role="status">{ending}</p>
             <div class="pair-controls">

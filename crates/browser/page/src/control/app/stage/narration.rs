@@ -157,7 +157,7 @@ impl App {
         let before = self.signals.settings.get_untracked().as_told();
         self.change_settings(change);
         for setting in self.signals.settings.get_untracked().as_told() {
-            if !before.contains(&setting) && self.can_take_sides() {
+            if !before.contains(&setting) && !self.shows_lesson() {
                 self.leave_replay();
                 self.note_act(Author::Person, Act::Set(setting));
             }

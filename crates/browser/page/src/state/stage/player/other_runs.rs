@@ -20,7 +20,7 @@ impl<S: Surroundings> Player<'_, S> {
 
     /// Plays the branch that an action at the shown instant is about to start or continue.
     fn await_branch(self) {
-        // At full speed, a person who has picked an instant stays there, and can do more at that instant.
+        // At full speed, the new branch does not start to play. So a person can, for example, crash two nodes at the same instant.
         let stays = self.page.tempo() == Tempo::Full
             && matches!(*self.motion().playhead.borrow(), Playhead::Free)
             && !self.shows_other_end();
