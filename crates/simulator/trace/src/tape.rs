@@ -352,7 +352,14 @@ impl Tape {
             // Part of a run can lack a member that was down all the time, although its old messages still arrive.
             None => match sender.incarnations.last() {
                 Some(last) => last.boot() < message.boot,
-                None => !self.is_started,
+                // If it was down at first, the message can be from a start that has not arrived yet. Boot 0 is an unknown one.
+                None => {
+                    !self.is_started
+                        || sender
+                            .changes
+                            .last()
+                            .is_some_and(|disk| (1..message.boot).contains(&disk.boot))
+                }
             },
         }
     }

@@ -29,6 +29,7 @@ mod retention;
 mod rollback;
 mod rules;
 mod run_files;
+mod segment_order;
 mod server_run;
 mod teaching;
 mod typed_logs;
