@@ -79,6 +79,8 @@ pub struct Check {
     pub values: String,
     /// The entries that it is about.
     pub cells: Vec<LogCell>,
+    /// The question that explains the node's own value; empty if the condition has no values.
+    pub question: String,
 }
 
 /// Some lines of Rust, and their values in one step.

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use node::codec;
 use node::protocol::{MessageSummary, NodeEvent};
 use page::state::inside::code::with_values;
-use page::state::inside::node::{in_memory, on_disk};
+use page::state::inside::node::{details, in_memory, on_disk, question_of_detail};
 use page::state::inside::sentence_message::message_of;
 use page::state::ring::count::{Counted, count};
 use page::state::rules::excerpt::Excerpt;
@@ -79,6 +79,15 @@ fn message_card(tab: &mut Tab, flight: &Flight, at: Instant) -> MessageCard {
     codec::decode(&tab.card(&CardRequest::Message(flight.into())).unwrap()).unwrap()
 }
 
+/// Returns the rules without the instants of their questions.
+fn undated(rules: &[RuleUse]) -> Vec<RuleUse> {
+    let mut rules = rules.to_vec();
+    for check in rules.iter_mut().flat_map(|rule| &mut rule.checks) {
+        check.question = why::without_instant(&check.question).to_owned();
+    }
+    rules
+}
+
 /// What is wrong with the cards so far, and which lines of code they have shown.
 #[derive(Default)]
 struct Review {
@@ -101,6 +110,11 @@ impl Review {
         self.require(!rule.code.is_empty() && !rule.paper.is_empty(), || {
             format!("no source for {rule:?}")
         });
+        for check in &rule.checks {
+            self.require(check.values.is_empty() == check.question.is_empty(), || {
+                format!("{check:?} cannot be asked")
+            });
+        }
         for code in &rule.code {
             let excerpt = Excerpt::find_all(&EXCERPTS, &code.name)
                 .into_iter()
@@ -155,6 +169,26 @@ impl Review {
         use Claim as C;
         let rules = rules(tab, None, Some(sentence));
         rules.iter().for_each(|rule| self.rule(rule));
+        for check in rules
+            .iter()
+            .flat_map(|rule| &rule.checks)
+            .filter(|it| !it.question.is_empty())
+        {
+            let answer = tab.card(&CardRequest::Why {
+                question: Some(check.question.clone()),
+                sentence: None,
+            });
+            let title = answer.map(|bytes| codec::decode::<WhyCard>(&bytes).unwrap().explanation.unwrap().title);
+            // The step may have raised the term, but the answer is about the shown one.
+            let term = check
+                .values
+                .split_once("currentTerm ")
+                .filter(|_| check.question.contains(", term of"));
+            let is_right = |title: &String| term.is_none_or(|(_, term)| title.contains(&format!("term {term}")));
+            self.require(title.as_ref().is_ok_and(is_right), || {
+                format!("{check:?} gets {title:?}")
+            });
+        }
         let expected = match &sentence.claim {
             C::TimesOut { node, .. } => format!("{node}’s timer runs out."),
             C::Stands { node, term, .. } | C::Competes { node, term } | C::RaisedTerm { node, term, .. } => {
@@ -294,7 +328,7 @@ fn a_copy_of_the_receiver_does_with_a_message_what_the_receiver_then_does() {
             assert!(!after.effects.is_empty() || !after.remark.is_empty());
             if after.has_arrived && !before.has_arrived && is_alone {
                 compared += 1;
-                review.require(before.effects == after.effects, || {
+                review.require(undated(&before.effects) == undated(&after.effects), || {
                     format!("{:?} became {:?}", before.effects, after.effects)
                 });
             }
@@ -393,8 +427,14 @@ fn a_crash_of_all_nodes_leaves_the_disks_and_every_value_can_be_asked() {
         let node = tab.cluster().node(NodeId(2)).unwrap();
         let status = node.status.as_ref().unwrap();
         let (disk, memory) = (on_disk(node, status), in_memory(node, status, at));
-        for field in disk.iter().chain(&memory) {
-            rules(&mut tab, Some(field.question.clone()), None)
+        let further = Vec::from_iter(
+            details(node, status)
+                .iter()
+                .filter_map(|(name, _)| question_of_detail(name, node.id, status)),
+        );
+        assert_eq!(further.len(), if node.is_up() { 3 } else { 1 });
+        for question in disk.iter().chain(&memory).map(|field| &field.question).chain(&further) {
+            rules(&mut tab, Some(question.clone()), None)
                 .iter()
                 .for_each(|rule| review.rule(rule));
         }

@@ -207,6 +207,21 @@ pub fn details(node: &Node, status: &Status) -> Vec<(&'static str, String)> {
     rows
 }
 
+/// Returns the question about one of the [`details`]. Sizes and counters are no decisions, and have none.
+pub fn question_of_detail(name: &str, id: NodeId, status: &Status) -> Option<String> {
+    let asked = match name {
+        "configuration" | "in force since" if status.configuration_index > LogIndex::ZERO => {
+            format!("entry {}", status.configuration_index)
+        }
+        "being written" if status.last_index > LogIndex::ZERO => format!("entry {}", status.last_index),
+        "configuration" | "lost its disk" | "hands over to" | "pre-votes from" => "state".to_owned(),
+        "term that is not on disk yet" => "term".to_owned(),
+        "timeout factor" => "timer".to_owned(),
+        _ => return None,
+    };
+    Some(why::of_node(&asked, Some(id)))
+}
+
 /// Says what a node found on its disk.
 pub fn recovered(found: &Recovery) -> String {
     let mut text = format!(

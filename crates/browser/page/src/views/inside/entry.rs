@@ -53,9 +53,9 @@ pub(super) fn commit(selected: Option<LogCell>) -> AnyView {
         commit::why(&app.shown(), now, selected).map(|why| if is_violated { why.after_violation() } else { why })
     });
     (move || current(shown).map(|mut why| {
-// The list of the copies says this.
-why.reasons.retain(|reason| !matches!(reason, CommitClaim::KnownUpTo(..)));
-let reasons = why.text();
+        // The list of the copies says this.
+        why.reasons.retain(|reason| !matches!(reason, CommitClaim::KnownUpTo(..)));
+        let reasons = why.text();
         view! {
             <div class="commit" style:--c=canvas::term_variable(why.term)>
                 <h4>{why.title.to_string()}" "<small>{why.paper}</small></h4>

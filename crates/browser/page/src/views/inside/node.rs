@@ -10,11 +10,11 @@ use story::quorum::Tally;
 use super::{entry, parts};
 use crate::control::app::{App, app};
 use crate::state::inside::election::{Vote, tally, votes};
-use crate::state::inside::node::{details, in_memory, on_disk, recovered};
+use crate::state::inside::node::{details, in_memory, on_disk, question_of_detail, recovered};
 use crate::state::inside::selection::Selection;
 use crate::state::why;
 use crate::views::asking;
-use crate::views::common::widgets::{Text, act, current, flag, item, list, text};
+use crate::views::common::widgets::{Item, Text, act, current, flag, item, list, text};
 use crate::views::ring::node_acts::{self, NodeAct};
 
 /// Follows a value of a node. It is the default until the node has reported its state.
@@ -58,7 +58,10 @@ pub(super) fn body(id: NodeId) -> AnyView {
     });
     let leads = follow(id, |_, node, _| node.role() == Some(Role::Leader));
     let (details, ballots) = (
-        follow(id, |_, node, status| details(node, status)),
+        follow(id, |_, node, status| {
+            let with_question = |(name, value)| (name, value, question_of_detail(name, node.id, status));
+            Vec::from_iter(details(node, status).into_iter().map(with_question))
+        }),
         follow(id, |app, node, _| (votes(&app.shown(), node.id), tally(node))),
     );
     view! {
@@ -71,11 +74,23 @@ pub(super) fn body(id: NodeId) -> AnyView {
         {move || election(current(ballots))}
         {move || current(leads).then(|| losers(id))}
         <h4>"Details"</h4>
-        <dl class="node-details">{move || current(details).into_iter().map(|(name, value)| view! { <dt>{name}</dt><dd>{value}</dd> }).collect_view()}</dl>
+        <dl class="node-details">{list(Box::new(move || current(details).into_iter().map(detail).collect()))}</dl>
         <p><small>{says(|_, node| node.recovery.as_ref().map(recovered).unwrap_or_default())}</small></p>
         {move || current(leads).then(|| entry::commit(None))}
     }
     .into_any()
+}
+
+fn detail((name, value, question): (&'static str, String, Option<String>)) -> Item {
+    item(format!("{name} {value} {question:?}"), move || {
+        let value = match question {
+            Some(question) => {
+                view! { <button class="value" title="Why?" data-why=question>{value}</button> }.into_any()
+            }
+            None => value.into_any(),
+        };
+        view! { <dt>{name}</dt><dd>{value}</dd> }
+    })
 }
 
 /// Returns what a leader knows of each follower.
@@ -171,7 +186,7 @@ pub(super) fn actions(id: NodeId) -> AnyView {
     let is_unfolded = RwSignal::new(false);
     view! {
         {node_acts::COMMON.iter().map(button).collect_view()}
-        <button data-do="more-actions" aria-expanded=text(move |_| current(is_unfolded).to_string()) on:click=act(move || is_unfolded.update(|it| *it = !*it))>"More"</button>
+        <button class="more-actions" data-do="more-actions" aria-expanded=text(move |_| current(is_unfolded).to_string()) on:click=act(move || is_unfolded.update(|it| *it = !*it))>"More"</button>
         <div hidden=flag(move |_| !current(is_unfolded))>
             {node_acts::FURTHER.iter().map(button).collect_view()}
             <button disabled=flag(move |app| last(app) == LogIndex::ZERO) on:click=act(move || asking::open_card(Selection::Entry(id, last(&app()))))>"Its last entry"</button>

@@ -76,6 +76,11 @@ pub(super) fn value(value: Text, question: Text) -> AnyView {
     view! { <button class="value" title="Why?" data-why=question><code>{value}</code></button> }.into_any()
 }
 
+/// Like [`value`], for one that does not change. Without a question, there is nothing to show.
+pub(super) fn fixed_value(shown: String, question: String) -> Option<AnyView> {
+    (!question.is_empty()).then(|| value(Box::new(move || shown.clone()), Box::new(move || question.clone())))
+}
+
 /// Returns a row for each field. A row stays while its value changes, so that it can be clicked.
 pub(super) fn fields(all: Memo<Vec<Field>>) -> AnyView {
     let one = move |(position, field): (usize, &Field)| {

@@ -30,13 +30,15 @@ fn checks(rule: &RuleUse) -> AnyView {
                    text,
                    values,
                    cells,
+                   question,
                }| {
         let (class, sign, name) = if holds {
             ("holds", "✓", "yes")
         } else {
             ("fails", "✗", "no")
         };
-        let content = view! { <i role="img" aria-label=name>{sign}</i><span>{text}</span><code>{values}</code> };
+        let content =
+            view! { <i role="img" aria-label=name>{sign}</i><span>{text}</span>{parts::fixed_value(values, question)} };
         parts::row(class, Signal::stored(cells), content.into_any())
     };
     view! {

@@ -120,7 +120,10 @@ fn effects(step: &Transition) -> Vec<RuleUse> {
         Event::Matched { match_index, .. } => replication::held_commit(&step.after, *match_index),
         _ => None,
     });
-    if let Some(rule) = unreported.filter(|rule| !effects.contains(rule)) {
+    if let Some(rule) = unreported
+        .map(|rule| rules::dated(rule, step.at))
+        .filter(|rule| !effects.contains(rule))
+    {
         effects.push(rule);
     }
     effects

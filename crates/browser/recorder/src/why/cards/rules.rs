@@ -7,15 +7,16 @@ mod elections;
 pub(super) mod others;
 pub(super) mod replication;
 
-use raft_core::{CommitHold, Event, FollowReason, LeadershipEvent, MembershipEvent};
+use raft_core::{CommitHold, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent};
 use story::cards::RuleUse;
 
 use super::transition::Transition;
+use crate::why::topic::Topic;
 
 /// Returns the rule behind an event of a transition. Bookkeeping, such as a requested write, has none.
 pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
     use {Event as E, LeadershipEvent as L, MembershipEvent as M};
-    Some(match *event {
+    let rule = match *event {
         E::ElectionTimedOut { timeout } => elections::timeout(step, timeout),
         E::BecamePreCandidate { .. } => elections::pre_candidate(step),
         E::BecameCandidate { term } => elections::candidate(step, term),
@@ -62,5 +63,20 @@ pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
         E::Membership(M::ConfigurationAdopted { .. }) => others::members(&step.after),
         E::Membership(M::ChangeRefused(refusal)) => others::refused_change(step, refusal),
         _ => return None,
-    })
+    };
+    Some(dated(rule, step.at))
+}
+
+/// Lets the questions of a rule ask about the instant of its step. A count is explained with the answer that has just arrived. Any other
+/// value is explained as the node has found it, because the step may change it.
+pub(super) fn dated(mut rule: RuleUse, step_at: Instant) -> RuleUse {
+    for check in &mut rule.checks {
+        let at = match check.question.parse() {
+            Ok(Topic::Role(_) | Topic::Leads(_) | Topic::Committed(..)) => step_at,
+            Ok(_) => Instant(step_at.0.saturating_sub(1)),
+            Err(_) => continue,
+        };
+        check.question = format!("at instant {at}, {}", check.question);
+    }
+    rule
 }

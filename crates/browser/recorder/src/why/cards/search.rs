@@ -287,7 +287,7 @@ impl Search<'_> {
             _ => false,
         })?;
         if step.after.view().role == Role::Leader {
-            return Some(replication::own_entry(&step, index));
+            return Some(rules::dated(replication::own_entry(&step, index), step.at));
         }
         rules::behind(&step, &event)
     }

@@ -12,6 +12,7 @@ pub(super) type Core = Raft<Replica>;
 
 /// What one input has made of a core.
 pub(super) struct Transition {
+    pub(super) at: Instant,
     pub(super) before: Core,
     pub(super) after: Core,
     /// The input with its sender, if it is a message.
@@ -46,6 +47,7 @@ impl Transition {
             &mut out,
         );
         Some(Transition {
+            at: now,
             before,
             after,
             message: Some((from, message)),
@@ -75,6 +77,7 @@ impl Transition {
             _ => None,
         });
         Some(Transition {
+            at: step.at(),
             before,
             after: copy(step.node.core())?,
             message: None,

@@ -8,34 +8,44 @@ use story::cards::{Check, Code, LogCell, RuleUse};
 use story::quorum::{Tally, Threshold};
 
 use crate::why::cards::transition::Core;
+use crate::why::topic::Topic;
 
 /// A [`RuleUse`] that is being written.
-pub(super) struct Draft(RuleUse);
+pub(super) struct Draft {
+    rule: RuleUse,
+    /// The node that applies it.
+    id: NodeId,
+}
 
 impl Draft {
     pub(super) fn new(core: &Core, outcome: String, rule: &str, paper: &str) -> Draft {
-        Draft(RuleUse {
+        let rule = RuleUse {
             outcome,
             rule: rule.to_owned(),
             paper: paper.to_owned(),
             has_all_rules: core.config().rules == Rules::default(),
             ..RuleUse::default()
-        })
+        };
+        Draft {
+            rule,
+            id: core.view().id,
+        }
     }
 
     pub(super) fn refusal(mut self, is_refusal: bool) -> Draft {
-        self.0.is_refusal = is_refusal;
+        self.rule.is_refusal = is_refusal;
         self
     }
 
     /// Adds a condition, with its words if it holds and if it does not.
     pub(super) fn check(mut self, holds: bool, [yes, no]: [&str; 2], values: String) -> Draft {
         let text = if holds { yes } else { no }.to_owned();
-        self.0.checks.push(Check {
+        self.rule.checks.push(Check {
             holds,
             text,
             values,
             cells: Vec::new(),
+            question: String::new(),
         });
         self
     }
@@ -47,12 +57,28 @@ impl Draft {
 
     /// Names the entries that the last condition is about.
     pub(super) fn about(mut self, cells: impl IntoIterator<Item = LogCell>) -> Draft {
-        if let Some(check) = self.0.checks.last_mut() {
+        if let Some(check) = self.rule.checks.last_mut() {
             check
                 .cells
                 .extend(cells.into_iter().filter(|(_, index)| *index > LogIndex::ZERO));
         }
         self
+    }
+
+    /// Names the topic that explains the values of the conditions since the last call. It gets the node that applies the rule.
+    pub(super) fn explained_by(mut self, topic: impl FnOnce(NodeId) -> Topic) -> Draft {
+        let question = topic(self.id).to_string();
+        for check in &mut self.rule.checks {
+            if check.question.is_empty() && !check.values.is_empty() {
+                check.question.clone_from(&question);
+            }
+        }
+        self
+    }
+
+    /// Like [`Draft::explained_by`], for the node's own entry. For an empty log, it explains why the first entry is missing.
+    pub(super) fn explained_by_entry(self, index: LogIndex) -> Draft {
+        self.explained_by(|id| Topic::Entry(id, index.max(LogIndex(1))))
     }
 
     /// Adds the first step of both calls of figure 2.
@@ -63,6 +89,7 @@ impl Draft {
             ["The sender’s term is not over.", "The sender’s term is over."],
             values,
         )
+        .explained_by(Topic::Term)
     }
 
     /// Adds the count of these nodes among the voters of a core. A joint configuration has two counts.
@@ -99,7 +126,7 @@ impl Draft {
         let values = values
             .iter()
             .map(|(expression, value)| ((*expression).to_owned(), value.to_string()));
-        self.0.code.push(Code {
+        self.rule.code.push(Code {
             name: name.to_owned(),
             values: values.collect(),
         });
@@ -118,12 +145,12 @@ impl Draft {
     }
 
     pub(super) fn switch(mut self, rule: Rule) -> Draft {
-        self.0.switch = Some(rule);
+        self.rule.switch = Some(rule);
         self
     }
 
     pub(super) fn done(self) -> RuleUse {
-        self.0
+        self.rule
     }
 }
 

@@ -5,6 +5,7 @@ use story::cards::RuleUse;
 
 use super::draft::{Draft, against, compared, optional, term_at, term_name};
 use crate::why::cards::transition::Transition;
+use crate::why::topic::Topic;
 
 const PRE_VOTE: &str = "Before a node starts a term, it asks whether it could win. So a node that was cut off cannot depose a working leader.";
 
@@ -15,7 +16,9 @@ pub(super) fn timeout(step: &Transition, timeout: Duration) -> RuleUse {
     let draft = if step.is_by_hand {
         draft.fact("Its timer was fired by hand.", String::new())
     } else {
-        draft.fact("It has heard no leader and given no vote.", timeout.clone())
+        draft
+            .fact("It has heard no leader and given no vote.", timeout.clone())
+            .explained_by(Topic::Timer)
     };
     let asks_first = step.before.options().features.pre_vote;
     draft
@@ -63,7 +66,8 @@ pub(super) fn pre_vote_count(step: &Transition, votes: u8, needed: u8) -> RuleUs
             votes >= needed,
             ["A majority would vote for it.", "Too few would vote for it so far."],
             against(votes.into(), needed.into()),
-        );
+        )
+        .explained_by(Topic::Role);
     if step.before.view().is_rejoining {
         draft = without_disk(draft);
     }
@@ -139,7 +143,9 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         } else {
             ("vote-led", "self.protected_leader()")
         };
-        let draft = draft.check(false, hears, format!("leaderId {}", leader.0));
+        let draft = draft
+            .check(false, hears, format!("leaderId {}", leader.0))
+            .explained_by(|_| Topic::Leads(leader));
         return Some(
             draft
                 .code(name, &[(call, &optional(Some(leader)))])
@@ -153,11 +159,13 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         draft.check(true, hears, String::new())
     } else {
         let values = format!("votedFor {}", given.map_or("–".to_owned(), |node| node.0.to_string()));
-        draft.check(
-            given.is_none_or(|node| node == *candidate),
-            ["No other node has its vote.", "Its vote in this term is taken."],
-            values,
-        )
+        draft
+            .check(
+                given.is_none_or(|node| node == *candidate),
+                ["No other node has its vote.", "Its vote in this term is taken."],
+                values,
+            )
+            .explained_by(Topic::Vote)
     };
     Some(
         match refusal {
@@ -211,6 +219,7 @@ fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Ter
             ],
             values,
         )
+        .explained_by_entry(last)
         .about([(candidate, theirs.1), (view.id, ours.1)])
         .switch(Rule::CompareLogsBeforeVoting);
     if step.before.config().rules.compare_term_before_length {
@@ -248,6 +257,7 @@ pub(super) fn count(step: &Transition) -> RuleUse {
             view.votes,
             ["A majority has voted for it.", "Too few have voted for it so far."],
         )
+        .explained_by(Topic::Leads)
         .code("vote-count", &[("tally.is_enough()", &wins)])
         .majority_code(&step.before, step.before.view().configuration.voters().count())
         .switch(Rule::FullMajority)
@@ -269,6 +279,7 @@ pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
         ["The message has a higher term.", "The message has no higher term."],
         compared(("term", theirs.0), ("currentTerm", ours.0)),
     )
+    .explained_by(Topic::Term)
     .code(
         "higher-term",
         &[("message.term()", &theirs.0), ("self.hard_state.term", &ours.0)],

@@ -6,6 +6,7 @@ use story::cards::RuleUse;
 
 use super::draft::{Draft, compared, optional, term_at};
 use crate::why::cards::transition::{Core, Transition};
+use crate::why::topic::Topic;
 
 const TRANSFER: &str = "A leader brings another voter up to date, and asks it to start an election at once. It gives up after one timeout.";
 
@@ -21,7 +22,9 @@ pub(in crate::why::cards) fn start(core: &Core) -> RuleUse {
         "§5.3, figure 2",
     )
     .fact("Term and vote are on the disk.", format!("currentTerm {}", view.term.0))
+    .explained_by(Topic::Term)
     .fact("The log is on the disk.", format!("log.length {}", view.last_index()))
+    .explained_by_entry(view.last_index())
     .about([(id, view.last_index())])
     .code("start", &[("snapshot_index", &base)])
     .switch(Rule::WaitForFsync)
@@ -53,6 +56,7 @@ pub(in crate::why::cards) fn unaware(core: &Core) -> RuleUse {
     let rule = "A node knows only what messages tell it. An old leader goes on until it hears of a higher term, but it cannot commit without a majority.";
     Draft::new(core, format!("{id} still leads {term}."), rule, "§5.1")
         .fact("No higher term has reached it.", format!("currentTerm {}", term.0))
+        .explained_by(Topic::Term)
         .code("higher-term", &[("self.hard_state.term", &term.0)])
         .done()
 }
@@ -76,6 +80,7 @@ pub(in crate::why::cards) fn repeat(core: &Core, sequence: Sequence, [first, ind
         "§8",
     )
     .fact("Both entries have the same client and number.", sequence.0.to_string())
+    .explained_by_entry(index)
     .about([(id, first), (id, index)])
     .code("repeat", &[("sequence", &sequence.0)])
     .switch(Rule::DeduplicateInMachine)
@@ -92,6 +97,7 @@ pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
         "§8",
     )
     .fact("A majority has answered this round.", format!("readRound {}", round.0))
+    .explained_by(Topic::Leads)
     .code(
         "read",
         &[
@@ -121,6 +127,7 @@ pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUs
         ],
         compared(("lastIncludedIndex", index.0), ("log.length", last.0)),
     )
+    .explained_by_entry(index)
     .about([(id, index)])
     .code("install", &[("index", &index), ("term", &term.0)])
     .done()
@@ -131,6 +138,7 @@ pub(super) fn no_contact(step: &Transition, silence: Duration) -> RuleUse {
     let rule = "A leader that no majority answers for a whole timeout gives up, so that clients look for another.";
     Draft::new(&step.before, format!("{id} stops leading."), rule, "dissertation 6.2")
         .fact("No majority has answered it.", silence.clone())
+        .explained_by(Topic::Role)
         .code(
             "check-quorum",
             &[

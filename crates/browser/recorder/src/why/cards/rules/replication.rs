@@ -6,6 +6,7 @@ use story::quorum::Threshold;
 
 use super::draft::{Draft, compared, term_at, term_name};
 use crate::why::cards::transition::{Core, Transition};
+use crate::why::topic::Topic;
 
 pub(in crate::why::cards) fn own_entry(step: &Transition, index: LogIndex) -> RuleUse {
     let (id, term) = (step.id(), step.after.view().term);
@@ -17,6 +18,7 @@ pub(in crate::why::cards) fn own_entry(step: &Transition, index: LogIndex) -> Ru
         "§5.3, figure 2",
     )
     .fact("It is the leader of its term.", format!("currentTerm {}", term.0))
+    .explained_by(Topic::Leads)
     .about([(id, index)])
     .code("own-entry", &[("self.hard_state.term", &term.0), ("index", &index)])
     .done()
@@ -66,7 +68,9 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
             ("prevLogIndex", previous.0),
             ("lastIncludedIndex", view.snapshot_index().0),
         );
-        let draft = draft.fact("Its snapshot has the previous entry.", values);
+        let draft = draft
+            .fact("Its snapshot has the previous entry.", values)
+            .explained_by_entry(previous);
         return Some(
             draft
                 .code(
@@ -97,6 +101,7 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
             ["It has the previous entry.", lack],
             values,
         )
+        .explained_by_entry(previous)
         .about([(*leader, previous), (id, previous.min(view.last_index()))])
         .code(
             "append-mismatch",
@@ -127,6 +132,7 @@ pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Op
         ],
         compared((&term_name(index), ours.0), ("entry.term", theirs.0)),
     )
+    .explained_by_entry(index)
     .about([(id, index), (leader, index)])
     .code(
         "append-truncate",
@@ -166,6 +172,7 @@ pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex)
             (&format!("matchIndex[{}]", follower.0), known.0),
         ),
     )
+    .explained_by(|_| Topic::Entry(follower, index.max(LogIndex(1))))
     .about([(follower, index)])
     .code(
         "confirmation",
@@ -189,6 +196,7 @@ pub(super) fn retry(step: &Transition, follower: NodeId, refused: LogIndex, next
         "§5.3, figure 7",
     )
     .fact("The logs differ.", format!("prevLogIndex {refused}"))
+    .explained_by(|id| Topic::NextIndex(id, follower))
     .about([(id, refused), (follower, refused)])
     .code("retry", &[("next_index", &next), ("refused", &refused)])
     .done()
@@ -292,12 +300,14 @@ fn commit_checks(core: &Core, outcome: String, (index, term): (LogIndex, Term), 
             copies,
             ["A majority has confirmed it.", "Too few have confirmed it."],
         )
+        .explained_by(|id| Topic::Committed(Some(id), index))
         .about(copies.iter().map(|id| (*id, index)))
         .check(
             term == view.term,
             ["It is from the leader’s own term.", "It is from an earlier term."],
             compared((&term_name(index), term.0), ("currentTerm", view.term.0)),
         )
+        .explained_by_entry(index)
         .about([(view.id, index)])
 }
 
@@ -334,6 +344,7 @@ pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleU
         ],
         compared(("leaderCommit", append.leader_commit.0), ("commitIndex", known.0)),
     )
+    .explained_by(Topic::CommitIndex)
     .about([(id, index)])
     .code(
         "append-commit",
@@ -360,6 +371,7 @@ pub(super) fn apply(step: &Transition, first: LogIndex, last: LogIndex) -> RuleU
         ["The entry is committed.", "The entry is not committed."],
         compared(("commitIndex", committed.0), ("lastApplied", first.prev().0)),
     )
+    .explained_by(|id| Topic::Committed(Some(id), last))
     .about([(id, last)])
     .code("apply-entry", &[("first", &first), ("count", &(last.0 - first.0 + 1))])
     .done()
