@@ -24,7 +24,7 @@ pub(super) fn show(report: &Report) {
         .then(|| button("Check the guessed patterns…", &Action::CheckPatterns));
     let offers = report.patterns.as_ref().and_then(patterns::offers);
     part(".first-answer").cleared().with(first).with(offers).with(check);
-    let notices = el("ul.reading").with(report.notices.iter().map(|notice| el("li").say(notice)));
+    let notices = el("ul.file-notices").with(report.notices.iter().map(|notice| el("li").say(notice)));
     let leaders = el("ol.leaders").with(report.leaders.iter().map(leader));
     let remarks = el("ul.remarks").with(report.remarks.iter().map(|it| item("li.dim", it)));
     let failures = el("ul.remarks").with(report.failures.iter().map(|it| item("li", it)));

@@ -36,7 +36,7 @@ pub(super) fn create(send: fn(Request)) -> El {
         el("select.run-choice")
             .label("aria-label", "The run in these files")
             .shown(false),
-        el("div.tools").shown(false).with([
+        el("div.file-tools").shown(false).with([
             button("Patterns", &Action::TogglePatterns).attr("class", "show-patterns"),
             button("Other files…", &Action::Begin),
             button("Make a link…", &Action::AskLink),
@@ -119,7 +119,7 @@ pub(super) fn create(send: fn(Request)) -> El {
 pub(super) fn show_begin(is_shown: bool) {
     part(".begin").shown(is_shown);
     part(".run").shown(!is_shown);
-    part(".tools").shown(!is_shown);
+    part(".file-tools").shown(!is_shown);
     part(".link-line").shown(false);
 }
 
