@@ -13,7 +13,12 @@ use crate::time::{look, now_us, presses};
 pub(crate) fn serious(page: &Page, axe: &str) -> Value {
     page.eval(&format!(
         "if (!window.axe) {{ {axe}; }}
+         // A sentence that fades in has not reached its colour yet.
+         const still = new CSSStyleSheet();
+         still.replaceSync('* {{ animation: none !important; transition: none !important; }}');
+         document.adoptedStyleSheets = [still];
          const {{ violations }} = await window.axe.run(document, {{ resultTypes: ['violations'] }});
+         document.adoptedStyleSheets = [];
          return violations.filter(({{ impact }}) => impact === 'serious' || impact === 'critical')
            .map(({{ id, nodes }}) => [id, ...nodes.slice(0, 3).map(({{ target, failureSummary }}) => `${{target}}: ${{failureSummary}}`)]);"
     ))

@@ -97,7 +97,7 @@ fn pictures_and_looks() {
     });
 }
 
-/// Measures how long a first visitor waits until the page shows a leader, and until the simple layout is whole: close to the
+/// Measures how long a first visitor waits until the page shows a leader, and until the first screen is whole: close to the
 /// site, and through a connection with 9 Mbit/s and 60 ms.
 #[test]
 #[ignore = "a measurement: cargo xtask bench"]
@@ -137,7 +137,7 @@ fn first_leader() {
             figure("simple_layout_far_ms", panels_ms[panels_ms.len() / 2]);
         }
         println!("the first leader {place}, in ms after the address was entered: {leader_ms:.0?}");
-        println!("the whole simple layout: {panels_ms:.0?}");
+        println!("the whole first screen: {panels_ms:.0?}");
     }
 }
 
@@ -148,7 +148,7 @@ fn idle() {
     const SECONDS: u64 = 10;
     let wait = || std::thread::sleep(Duration::from_secs(SECONDS));
     for (what, query, is_figure) in [
-        ("the idle simple layout", "?view=simple", true),
+        ("the idle first screen", "?view=simple", true),
         ("the same without a recorder", "?view=simple&record=no", false),
         ("the idle workbench", "", false),
     ] {

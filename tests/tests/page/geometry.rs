@@ -1,4 +1,4 @@
-//! No text covers another text or a node, at any sentence of the twelve lessons.
+//! No text and no pill covers a text, a pill or a node, at any sentence of the twelve lessons.
 
 use std::collections::BTreeSet;
 
@@ -49,6 +49,33 @@ pub(crate) fn go_to_sentence(page: &Page, position: usize) {
     ));
 }
 
+/// Notes where the ring paints the word of each pill, with the pill's size around it.
+const WATCH_PILLS: &str = "
+    const context = document.querySelector('.ring-stage canvas').getContext('2d');
+    const { clearRect, fillText } = context;
+    window.pills = [];
+    context.clearRect = (...area) => { pills = []; clearRect.apply(context, area); };
+    context.fillText = (word, x, y) => {
+        const size = parseFloat(context.font.match(/[\\d.]+px/)), half = context.measureText(word).width / 2 + size * 0.7;
+        pills.push({ word, x: x - half, y: y - size * 1.3, width: 2 * half, height: size * 1.9 });
+        fillText.call(context, word, x, y);
+    };";
+
+/// Returns the number of pills, and what they cover.
+fn covered_by_pills(page: &Page) -> (usize, Vec<String>) {
+    let found = page.eval(
+        "for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
+         const ring = document.querySelector('.ring-stage'), stage = ring.getBoundingClientRect();
+         const own = pills.map((it) => [it.word, new DOMRect(stage.x + it.x, stage.y + it.y, it.width, it.height)]);
+         const others = [...ring.querySelectorAll('.node, .node-term, .node-caption, .node-tags, .side-size, .you, .tickets li, .count')]
+             .filter((it) => it.checkVisibility({ visibilityProperty: true, opacityProperty: true }))
+             .map((it) => [`${it.className} ${it.innerText}`, it.getBoundingClientRect()]);
+         const touch = (a, b) => a !== b && Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
+         return [own.length, own.flatMap(([word, a]) => [...own, ...others].filter(([, b]) => touch(a, b)).map(([name]) => `${word} covers ${name}`))];",
+    );
+    serde_json::from_value(found).unwrap()
+}
+
 fn lessons() -> Vec<String> {
     let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../www/texts/en/lessons")).unwrap();
     let files = BTreeSet::from_iter(files.map(|file| file.unwrap().file_name().into_string().unwrap()));
@@ -68,14 +95,23 @@ fn lessons() -> Vec<String> {
 
 fn nothing_overlaps(width: u32, height: u32) {
     assert_eq!(lessons().len(), 12);
-    let mut found = Vec::new();
+    let (mut found, mut pills) = (Vec::new(), 0);
     drive("?nodes=1", |page| {
         page.resize(width, height);
         for lesson in lessons() {
             open_lesson(page, &format!("view=simple&learn={lesson}"));
             let mut seen = BTreeSet::new();
-            let mut look =
-                |place: &str| found.extend(flaws(page).iter().map(|flaw| format!("{lesson}, {place}: {flaw}")));
+            page.eval(WATCH_PILLS);
+            let mut look = |place: &str| {
+                let (of_texts, (count, of_pills)) = (flaws(page), covered_by_pills(page));
+                pills += count;
+                found.extend(
+                    of_texts
+                        .iter()
+                        .chain(&of_pills)
+                        .map(|flaw| format!("{lesson}, {place}: {flaw}")),
+                );
+            };
             loop {
                 look(&page.text("#step-title"));
                 for (position, sentence) in sentences(page).iter().enumerate() {
@@ -93,6 +129,7 @@ fn nothing_overlaps(width: u32, height: u32) {
         }
     });
     assert!(found.is_empty(), "{found:#?}");
+    assert!(pills > 100, "only {pills} pills were painted");
 }
 
 #[test]

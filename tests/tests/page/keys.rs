@@ -176,7 +176,7 @@ fn enter_and_escape_that_end_a_composition_are_the_input_methods(page: &Page) {
     }
     assert!(
         page.text("[aria-label=Results]")
-            .starts_with("This is a real Raft cluster")
+            .starts_with("Each operation gets a line")
     );
     goes_down(page, "key: 'Enter'");
     page.shows_within(10.0, "[aria-label=Results]", "queue 1");

@@ -128,7 +128,7 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
         let [_, name, ring, log] = said.iter().find(|[text, ..]| text.contains(&won)).unwrap();
         assert_eq!(
             [name, ring, log],
-            [&format!("Node {second}"), &format!("{second}L"), &second.to_string()]
+            [&format!("Node {second}"), &second.to_string(), &second.to_string()]
         );
         set_pace(page, "quick");
     }

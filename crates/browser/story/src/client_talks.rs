@@ -53,6 +53,12 @@ impl ClientTalks {
         }
     }
 
+    /// Returns the node of the last message up to an instant.
+    pub fn last_node(&self, at: Instant) -> Option<NodeId> {
+        let until = self.exchanges.partition_point(|(then, ..)| *then <= at);
+        Some(self.exchanges[until.checked_sub(1)?].1)
+    }
+
     /// Returns what the client does with the nodes of one side at an instant. Its messages take no time, so each is shown
     /// for the time `lasts`.
     pub fn talk_at(&self, at: Instant, side: &[NodeId], lasts: Duration) -> Talk {

@@ -30,7 +30,7 @@ use crate::surface::{Line, Palette, Pen, Surface};
 /// The most client operations in view that are drawn one by one.
 const OPERATIONS_MAX: usize = 350;
 /// The approximate width of a letter in a bar, in pixels. It decides whether there is room for a text.
-const BAR_LETTER_PX: f64 = 6.0;
+const BAR_LETTER_PX: f64 = 6.6;
 /// The width of a bar in the rows that show how much happened, in pixels.
 const BIN_PX: f64 = 3.0;
 
@@ -306,7 +306,7 @@ impl<'a, S: Surface> Painter<'a, S> {
             let x = self.left + tick.x;
             self.surface
                 .rectangle(Pen::new(&palette.line), [x.round(), top - 4.0, 1.0, bottom - top]);
-            let width = tick.label.len() as f64 * 6.0;
+            let width = tick.label.len() as f64 * BAR_LETTER_PX;
             let is_covered = flag.is_some_and(|(left, right)| x + width / 2.0 > left && x - width / 2.0 < right);
             if x - width / 2.0 > self.left - 30.0 && !is_covered {
                 self.surface

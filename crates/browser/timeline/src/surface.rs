@@ -132,7 +132,7 @@ pub trait Surface {
     fn polygons(&mut self, pen: Pen<'_>, polygons: &[&[(f64, f64)]]);
     /// Writes text that begins at a position.
     fn text(&mut self, pen: Pen<'_>, text: &str, x: f64, y: f64);
-    /// Writes small text that begins at a position, with a halo of another colour, so that it is readable on lines.
+    /// Writes text that begins at a position, with a halo of another colour, so that it is readable on lines.
     fn text_on_lines(&mut self, pen: Pen<'_>, halo: &str, text: &str, x: f64, y: f64);
     /// Limits all further drawing to a rectangle; `None` removes the limit.
     fn clip(&mut self, rectangle: Option<[f64; 4]>);

@@ -13,21 +13,21 @@ use site::{excerpts, files};
 pub enum Stage {
     /// The cluster has a leader.
     FirstLeader,
-    /// The simple layout is whole. The texts of all languages count, although a visitor loads one.
-    SimpleLayout,
+    /// The first screen is whole. The texts of all languages count, although a visitor loads one.
+    FirstScreen,
     /// The recorder, the lessons, the views for questions, the viewer and the code for the tab *Paper* are there too.
     Everything,
 }
 
 impl Stage {
     /// All stages, in their order.
-    pub const ALL: [Stage; 3] = [Stage::FirstLeader, Stage::SimpleLayout, Stage::Everything];
+    pub const ALL: [Stage; 3] = [Stage::FirstLeader, Stage::FirstScreen, Stage::Everything];
 
     /// Returns the most that a visitor may load up to this stage, in kB (1,000 bytes) of brotli.
     pub fn budget_kb(self) -> Option<usize> {
         match self {
             Stage::FirstLeader => Some(270),
-            Stage::SimpleLayout => Some(950),
+            Stage::FirstScreen => Some(950),
             Stage::Everything => None,
         }
     }
@@ -42,7 +42,7 @@ impl Stage {
         {
             Stage::Everything
         } else if begins(&["split_", "chunk_", "later", "texts"]) {
-            Stage::SimpleLayout
+            Stage::FirstScreen
         } else {
             Stage::FirstLeader
         }
@@ -53,7 +53,7 @@ impl fmt::Display for Stage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Stage::FirstLeader => "up to the first leader",
-            Stage::SimpleLayout => "until the simple layout is whole",
+            Stage::FirstScreen => "until the first screen is whole",
             Stage::Everything => "with recorder and lessons",
         })
     }
@@ -116,7 +116,7 @@ impl fmt::Display for Weight {
             .map(|file| file.name.len())
             .max()
             .unwrap_or(0)
-            .max(Stage::SimpleLayout.to_string().len());
+            .max(Stage::FirstScreen.to_string().len());
         writeln!(f, "{:<width$}  {:>9}  {:>9}", "file", "raw kB", "brotli kB")?;
         for file in &self.files {
             writeln!(

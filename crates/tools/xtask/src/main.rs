@@ -146,7 +146,7 @@ enum Task {
     Bench,
     /// Takes pictures of the page in each mode, theme and size, into target/pictures
     Pictures,
-    /// Films a push and an election in the simple layout, as the moving picture of the README; needs FFmpeg
+    /// Films a push and an election, as the moving picture of the README; needs FFmpeg
     Film,
     /// Runs a cluster under load and faults for long, in a browser or as server processes
     ///

@@ -20,7 +20,7 @@ use crate::tab::{LIVE_NODES, Tab};
 const ONE: NodeId = NodeId(1);
 const FORK: Instant = Instant(800_000);
 
-/// Returns a tab in the simple layout. Node 1 leads its live run, which has a queue.
+/// Returns a tab with a folded page. Node 1 leads its live run, which has a queue.
 pub(crate) fn tab() -> Tab {
     let create = UserAction::Submit("create_queue 7".parse().unwrap());
     let mut tab = Tab::watching(&live_run(12, &[(2, create)]), 0);

@@ -6,7 +6,6 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{OffscreenCanvas, OffscreenCanvasRenderingContext2d as Context};
 
 const FONT: &str = "12px system-ui, sans-serif";
-const SMALL: &str = "11px system-ui, sans-serif";
 
 /// A canvas during the drawing of one picture.
 pub(crate) struct Canvas {
@@ -158,12 +157,10 @@ impl Surface for Canvas {
     }
 
     fn text_on_lines(&mut self, pen: Pen<'_>, halo: &str, text: &str, x: f64, y: f64) {
-        self.context.set_font(SMALL);
         self.stroke_with(Pen::new(halo).wide(3.0));
         let _ = self.context.stroke_text(text, x, y);
         self.fill_with(pen);
         let _ = self.context.fill_text(text, x, y);
-        self.context.set_font(FONT);
     }
 
     fn clip(&mut self, rectangle: Option<[f64; 4]>) {

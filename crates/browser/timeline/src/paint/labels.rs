@@ -11,7 +11,7 @@ use crate::subject::Subject;
 use crate::surface::{Line, Pen, Surface};
 
 /// The approximate width of a letter, in pixels.
-const LETTER_PX: f64 = 5.7;
+const LETTER_PX: f64 = 6.8;
 /// The height of a label, in pixels.
 const HEIGHT_PX: f64 = 12.0;
 /// The distance between an arrow and its label, in pixels.

@@ -11,7 +11,7 @@ const TITLE: f64 = OVERVIEW + 13.0;
 const CERTAIN: f64 = OVERVIEW + 20.0;
 const NEVER: f64 = OVERVIEW + LIKELIHOOD_ROW - 4.0;
 /// The approximate width of a letter of a label, and the distance of the label from the rise, in pixels.
-const LETTER_PX: f64 = 5.3;
+const LETTER_PX: f64 = 6.4;
 const GAP_PX: f64 = 8.0;
 
 fn y(share: f64) -> f64 {

@@ -230,7 +230,7 @@ impl<S: Surface> Painter<'_, S> {
     fn more_faults(&mut self, more: Vec<Fault>) {
         let Some(first) = more.first() else { return };
         let text = format!("+{}", more.len());
-        let width = text.len() as f64 * 7.0 + 6.0;
+        let width = text.len() as f64 * 7.6 + 6.0;
         let until = more.iter().map(|fault| fault.until.unwrap_or(self.now)).max();
         let end = self.x(until.unwrap_or(self.now)).min(self.width - RIGHT);
         let x = (end - width - 3.0).max(self.x(first.from).max(self.left + 2.0));

@@ -77,7 +77,7 @@ impl<S: Surface> Painter<'_, S> {
             colour
         };
         let digits = node.0.to_string();
-        let left = BADGE_X - digits.len() as f64 * 3.2;
+        let left = BADGE_X - digits.len() as f64 * 3.5;
         self.surface
             .text(Pen::new(number).faded(visible), &digits, left, y + 4.0);
         if self.is_narrow() {

@@ -24,7 +24,7 @@ impl<S: Surface> Painter<'_, S> {
             time => time,
         };
         let text = self.scene.translator.text(&text);
-        let width = text.chars().count() as f64 * 6.5 + 8.0;
+        let width = text.chars().count() as f64 * 7.1 + 8.0;
         let left = if x + 9.0 + width > self.width - RIGHT {
             x - 4.0 - width
         } else {

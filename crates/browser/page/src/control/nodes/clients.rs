@@ -173,6 +173,12 @@ impl Clients {
         self.jobs().any(|job| job.told.is_some())
     }
 
+    /// Reports whether a call of the person has none.
+    pub(crate) fn has_call_of_person(&self) -> bool {
+        self.jobs()
+            .any(|job| job.told.is_some_and(|told| told.author == Author::Person))
+    }
+
     /// Reports whether a call of a script or of the load has none.
     pub(crate) fn has_call_of_others(&self) -> bool {
         self.jobs()

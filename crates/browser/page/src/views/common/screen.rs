@@ -150,11 +150,10 @@ impl Screen<'_> {
         self.page().is_some_and(|page| page.is_unfolded(part))
     }
 
-    /// Reports whether it has *You*. A lesson has a client once there is a queue, but not at a cut: its calls reach both sides.
+    /// Reports whether it has *You*. A lesson has a client once there is a queue.
     pub(crate) fn shows_you(&self) -> bool {
-        self.page().is_none_or(|page| {
-            page.can_take_sides() || (self.cluster.sides().is_empty() && (!page.shows_past() || self.queue().is_some()))
-        })
+        self.page()
+            .is_none_or(|page| page.can_take_sides() || !page.shows_past() || self.queue().is_some())
     }
 
     /// Reports whether it leaves out messages and timers.

@@ -16,7 +16,7 @@ pub(crate) fn RunCalls() -> impl IntoView {
         let calls = app.shown().moment.as_ref().map(|moment| moment.calls.clone());
         let items = calls.into_iter().flatten().enumerate().map(|(position, (text, answered))| {
             item(format!("{position} {text} {answered:?}"), move || view! {
-                <button data-why=why::of_call(answered) disabled=answered.is_none() title="Show the instant of the answer" on:click=request(move || Request::LookAt(answered))>
+                <button class="run-call" data-why=why::of_call(answered) disabled=answered.is_none() title="Show the instant of the answer" on:click=request(move || Request::LookAt(answered))>
                     <span>{text}</span><small>{answered.map(clock)}</small>
                 </button>
             })

@@ -1,8 +1,13 @@
 //! Finds room on the ring for something that must cover no node and no label. All sizes are in pixels.
 
+use std::rc::Rc;
+
+use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
+use crate::control::app::app;
 use crate::control::browser;
+use crate::views::common::screen::Source;
 
 /// A place from the top left corner of the stage, or half of a size.
 pub(crate) type Point = (f64, f64);
@@ -17,10 +22,14 @@ pub(crate) struct Room {
 }
 
 impl Room {
-    /// Measures the visible elements of the ring for this selector.
+    /// Measures the nodes with their words, and the further elements of a selector.
     pub(crate) fn around(ring: &web_sys::Element, selector: &str) -> Room {
         let mut room = Room::default();
-        room.avoid(ring, ring, selector);
+        room.avoid(
+            ring,
+            ring,
+            &format!(".node, .node-term, .node-caption, .node-tags, {selector}"),
+        );
         room
     }
 
@@ -48,6 +57,36 @@ impl Room {
                 ));
             }
         }
+    }
+
+    /// Moves an element from where the style sheet puts it to the nearest free place in sight. `reach` is a part of the stage's width.
+    /// Returns what [`shift`] does.
+    pub(crate) fn nudge(&mut self, ring: &web_sys::Element, element: &web_sys::Element, reach: f64) -> bool {
+        let _ = element
+            .unchecked_ref::<web_sys::HtmlElement>()
+            .style()
+            .remove_property("transform");
+        let space = ring.parent_element().unwrap_or_else(|| ring.clone());
+        let [stage, space, it] = [ring, &space, element].map(web_sys::Element::get_bounding_client_rect);
+        let half = (it.width() / 2.0, it.height() / 2.0);
+        let wanted = (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1);
+        let side = (space.width() - stage.width()) / 2.0 - half.0;
+        let least = (-side, half.1);
+        let most = (stage.width() + side, stage.height() - half.1);
+        let is_in_sight = |(x, y): Point| (least.0..=most.0).contains(&x) && (least.1..=most.1).contains(&y);
+        let in_sight = (wanted.0.max(least.0).min(most.0), wanted.1.max(least.1).min(most.1));
+        let place = self.take(in_sight, half, stage.width() * reach, &is_in_sight);
+        shift(
+            element,
+            "transform",
+            place.map(|(x, y)| {
+                format!(
+                    "translate({}px, {}px)",
+                    (x - wanted.0).round() as i32,
+                    (y - wanted.1).round() as i32
+                )
+            }),
+        )
     }
 
     /// Takes the free and allowed place for a box of this half size that is nearest to `wanted`, and returns its centre.
@@ -85,17 +124,36 @@ impl Room {
     }
 }
 
-/// Sets a style that moves an element, or notes that it has no place. Returns whether that is a change.
+/// Sets a style that moves an element, or notes that it has no place. Returns whether its place or its size has changed.
 pub(crate) fn shift(element: &web_sys::Element, property: &str, value: Option<String>) -> bool {
-    let is_new = value != element.get_attribute("data-placed");
-    let _ = match value {
+    let style = element.unchecked_ref::<web_sys::HtmlElement>().style();
+    let placed = value
+        .as_ref()
+        .map(|value| format!("{value} {} {}", element.client_width(), element.client_height()));
+    let is_new = placed != element.get_attribute("data-placed");
+    let _ = style.set_property(property, value.as_deref().unwrap_or_default());
+    let _ = match placed {
         _ if !is_new => Ok(()),
-        Some(value) => element
-            .unchecked_ref::<web_sys::HtmlElement>()
-            .style()
-            .set_property(property, &value)
-            .and(element.set_attribute("data-placed", &value)),
+        Some(placed) => element.set_attribute("data-placed", &placed),
         None => element.remove_attribute("data-placed"),
     };
     is_new
+}
+
+/// Calls `arrange` after each frame and after each change that `is_needed` tracks, while that is true. If it reports a move, the ring is drawn
+/// again, so that the other things make way.
+pub(crate) fn keep_arranged(source: Source, is_needed: Signal<bool>, arrange: Rc<dyn Fn() -> Option<bool>>) {
+    // The elements have their sizes only after the views have been updated.
+    let soon = move || {
+        if is_needed.try_get() == Some(true) {
+            let arrange = Rc::clone(&arrange);
+            browser::after(0, move || {
+                if arrange() == Some(true) {
+                    app().redraw();
+                }
+            });
+        }
+    };
+    Effect::new(soon.clone());
+    source.on_frame(Box::new(move || untrack(&soon)));
 }

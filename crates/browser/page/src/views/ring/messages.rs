@@ -276,10 +276,7 @@ impl Sheet<'_> {
         else {
             return;
         };
-        let mut room = Room::around(
-            &ring,
-            ".node, .node-term, .node-caption, .side-size, .you, .you-says, .tickets, .count[data-placed]",
-        );
+        let mut room = Room::around(&ring, ".side-size, .you, .you-says, .tickets, .count[data-placed]");
         for (flight, word) in worded {
             let half = context.measure_text(word).map_or(0.0, |text| text.width()) / 2.0 + size * 0.7;
             let (x, y) = self.at(flight, self.ways.progress(flight, self.now).0);

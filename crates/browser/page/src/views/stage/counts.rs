@@ -1,5 +1,7 @@
 //! The counts beside candidates and leaders: slots that fill as answers arrive.
 
+use std::rc::Rc;
+
 use js_sys::Math;
 use leptos::html::Div;
 use leptos::prelude::*;
@@ -17,8 +19,8 @@ use crate::views::ring::free_room::{self, Point, Room};
 use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
 use crate::views::ring::wall_geometry::{Group, walled_groups};
 
-/// What a count must not cover.
-const TAKEN: &str = ".node, .node-term, .node-caption, .node-more, .side-size, .you, .tickets, .you-says";
+/// What a count must not cover, besides the nodes.
+const TAKEN: &str = ".node-more, .side-size, .you, .tickets, .you-says, .ring-stage:has(.walls[hidden]) .link.cut span";
 /// The gap around a count, as a part of a node's radius. It clears the light around a node.
 const GAP: f64 = 0.27;
 /// At the end of a run, a sentence that is older than this says nothing about the count.
@@ -38,28 +40,14 @@ struct Shown {
 #[component]
 pub(crate) fn Counts(source: Source) -> impl IntoView {
     let (all, layer) = (Memo::new(move |_| source.watch(shown)), NodeRef::<Div>::new());
-    // The elements have their sizes only after the views have been updated.
     let arrange = move || {
-        if all.try_with_untracked(|all| !all.is_empty()) == Some(true) {
-            browser::after(0, move || {
-                if layer.try_get_untracked().flatten().and_then(|layer| {
-                    place_all(
-                        &layer,
-                        &source.peek(|screen| walled_groups(&screen.cluster.sides(), screen.cluster.nodes().count())),
-                    )
-                }) == Some(true)
-                {
-                    // The pills make way.
-                    source.peek(|screen| screen.page().into_iter().for_each(|page| page.redraw()));
-                }
-            });
-        }
+        let layer = layer.try_get_untracked()??;
+        place_all(
+            &layer,
+            &source.peek(|screen| walled_groups(&screen.cluster.sides(), screen.cluster.nodes().count())),
+        )
     };
-    source.on_frame(Box::new(arrange));
-    Effect::new(move || {
-        all.track();
-        arrange();
-    });
+    free_room::keep_arranged(source, Signal::derive(move || !all.read().is_empty()), Rc::new(arrange));
     let counts = list(Box::new(move || {
         current(all).iter().map(|it| one(all, it.id)).collect()
     }));

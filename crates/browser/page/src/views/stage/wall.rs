@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::f64::consts::PI;
+use std::rc::Rc;
 
 use js_sys::Math;
 use leptos::html::Div;
@@ -9,8 +10,7 @@ use leptos::prelude::*;
 use story::Suggestion;
 use story::cluster::Side;
 use story::diagnosis::strength;
-use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlElement, MouseEvent};
+use web_sys::{Element, MouseEvent};
 
 use crate::control::app::{App, app};
 use crate::control::browser;
@@ -103,21 +103,12 @@ pub(crate) fn Walls(source: Source) -> impl IntoView {
             .collect()
     }));
     let layer = NodeRef::<Div>::new();
-    source.on_frame(Box::new(move || {
-        // The labels of a frame are in the document only after it.
-        if shown.try_with_untracked(|(sides, _)| !sides.is_empty()) == Some(true) {
-            browser::after(0, move || {
-                if layer
-                    .try_get_untracked()
-                    .flatten()
-                    .and_then(|layer| clear_labels(&layer))
-                    == Some(true)
-                {
-                    app().redraw();
-                }
-            });
-        }
-    }));
+    let arrange = move || clear_labels(&layer.try_get_untracked()??.into());
+    free_room::keep_arranged(
+        source,
+        Signal::derive(move || !shown.read().0.is_empty()),
+        Rc::new(arrange),
+    );
     view! {
         <div class="walls" node_ref=layer hidden=flag(move |_| shown.read().0.is_empty())>
             <svg viewBox=format!("-0.1 -0.1 1.2 {}", ASPECT + 0.2) aria-hidden="true">
@@ -131,23 +122,9 @@ pub(crate) fn Walls(source: Source) -> impl IntoView {
 /// Moves each label off the nodes and their words. One without room is hidden. Returns whether one has moved.
 fn clear_labels(layer: &Element) -> Option<bool> {
     let ring = layer.parent_element()?;
-    let (mut room, mut has_moved) = (
-        Room::around(&ring, ".node, .node-term, .node-caption, .node-more"),
-        false,
-    );
+    let (mut room, mut has_moved) = (Room::around(&ring, ".node-more"), false);
     for label in browser::find_all(layer, ".side-size") {
-        let label: &HtmlElement = label.unchecked_ref();
-        let wanted = (f64::from(label.offset_left()), f64::from(label.offset_top()));
-        let half = (
-            f64::from(label.offset_width()) / 2.0,
-            f64::from(label.offset_height()) / 2.0,
-        );
-        let place = room.take(wanted, half, f64::from(ring.client_width()) * LABEL_WIDER, &|_| true);
-        has_moved |= free_room::shift(
-            label,
-            "transform",
-            place.map(|(x, y)| format!("translate({:.0}px, {:.0}px)", x - wanted.0, y - wanted.1)),
-        );
+        has_moved |= room.nudge(&ring, &label, LABEL_WIDER);
     }
     Some(has_moved)
 }

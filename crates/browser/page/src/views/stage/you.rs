@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::f64::consts::TAU;
+use std::rc::Rc;
 
 use js_sys::Math;
 use leptos::prelude::*;
@@ -14,7 +15,7 @@ use crate::control::app::app;
 use crate::control::browser;
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
-use crate::views::ring::free_room::Room;
+use crate::views::ring::free_room::{self, Room};
 use crate::views::ring::geometry::{ASPECT, LARGE_MAX, angle_of, around, centre_of, node_radius};
 use crate::views::ring::wall_geometry::walled_groups;
 
@@ -29,6 +30,8 @@ const MARGIN_PX: f64 = 44.0;
 const BUTTON_PX_MIN: i32 = 38;
 /// The most tickets. The style sheet piles up those in the middle.
 const TICKETS_SHOWN: usize = 12;
+/// How far the tickets may stand aside, as a part of the stage's width.
+const TICKETS_REACH: f64 = 0.5;
 /// A press that moves less than this is a click, in pixels.
 const CLICK_PX: f64 = 10.0;
 
@@ -60,24 +63,6 @@ thread_local! {
 pub(crate) fn You(source: Source) -> impl IntoView {
     let (place, dragged) = (RwSignal::new(None::<Point>), RwSignal::new(None::<Point>));
     let button = NodeRef::<leptos::html::Button>::new();
-    let find_place = move || {
-        // A what-if can have been closed since the last frame.
-        let Some(you) = button.try_get_untracked().flatten() else {
-            return;
-        };
-        let free = source.peek(|screen| free_place(screen, &you));
-        if free != place.get_untracked() {
-            place.set(free);
-            // Counts and pills make way.
-            app().redraw();
-        }
-    };
-    source.on_frame(Box::new(move || {
-        if source.peek(|screen| screen.shows_you()) {
-            // The labels of a frame are in the document only after it.
-            browser::next_frame(find_place);
-        }
-    }));
     let now = Memo::new(move |_| {
         source.watch(|screen| {
             dragged
@@ -87,6 +72,21 @@ pub(crate) fn You(source: Source) -> impl IntoView {
                 .map(|place| look(screen, place))
         })
     });
+    let arrange = move || {
+        // A what-if can have been closed since the last frame.
+        let you = button.try_get_untracked()??;
+        let free = source.peek(|screen| free_place(screen, &you));
+        if free != place.get_untracked() {
+            place.set(free);
+            return Some(true);
+        }
+        clear_tickets(&you)
+    };
+    let is_needed = Signal::derive(move || {
+        now.track();
+        source.peek(|screen| screen.shows_you())
+    });
+    free_room::keep_arranged(source, is_needed, Rc::new(arrange));
     let part = move |part: fn(&Look) -> String| text(move |_| now.read().as_ref().map(part).unwrap_or_default());
     let message = list(Box::new(move || {
         let now = now.read();
@@ -179,7 +179,8 @@ fn look(screen: &Screen, place: Point) -> Look {
     let (viewpoint, talk) = (screen.viewpoint(), screen.talk());
     let beside = screen.cluster.node_at_place(viewpoint.place);
     let cluster = screen.cluster;
-    let (count, is_at_cut) = (cluster.nodes().count(), !cluster.sides().is_empty());
+    let count = cluster.nodes().count();
+    let is_at_cut = !cluster.sides().is_empty() && screen.page().is_none_or(|page| page.can_take_sides());
     let (x, y) = centre_of(talk.node.unwrap_or(beside), count);
     let edge = 1.3 * node_radius(count) / Math::hypot(place.0 - x, place.1 - y).max(0.01);
     Look {
@@ -231,7 +232,7 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
         let is_in_sight = (x - stage_px / 2.0).abs() + half.0 < space_px / 2.0 && y > 0.0 && y < stage_px * ASPECT;
         is_in_sight && (walls.iter()).all(|wall| wall.has_outside(in_parts((x, y))) == wall.has_outside(wanted))
     };
-    let mut room = Room::around(&ring, ".node, .node-term, .node-caption, .node-more, .side-size");
+    let mut room = Room::around(&ring, ".node-more, .side-size");
     room.avoid_corners(&ring);
     let free = room.take(
         (wanted.0 * stage_px, wanted.1 * stage_px),
@@ -240,6 +241,15 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
         &is_allowed,
     );
     Some(free.map_or(wanted, in_parts))
+}
+
+/// Moves the tickets off the nodes and their words. Returns whether they have moved.
+fn clear_tickets(you: &web_sys::HtmlElement) -> Option<bool> {
+    let (ring, tickets) = (you.closest(".ring-stage").ok()??, you.next_element_sibling()?);
+    tickets.first_element_child()?;
+    let mut room = Room::around(&ring, ".side-size, .you, .you-says");
+    room.avoid_corners(&ring);
+    Some(room.nudge(&ring, &tickets, TICKETS_REACH))
 }
 
 /// Returns the place outside the ring beside a node. `room` is the distance from the middle up to which *You* are in sight. The words at a node are above or below it, so the place is towards the left or right.
@@ -278,7 +288,7 @@ fn place_beside(id: NodeId, side: &[NodeId], count: usize, room: f64) -> Point {
 
 fn press(event: PointerEvent) {
     HAS_DRAGGED.set(false);
-    if event.button() == 0 && !app().shown().sides().is_empty() {
+    if event.button() == 0 && app().can_take_sides() && !app().shown().sides().is_empty() {
         PRESS.set(Some((
             (f64::from(event.client_x()), f64::from(event.client_y())),
             false,

@@ -363,7 +363,7 @@ impl<'a> Oracle<'a> {
                     EntryMark::Undecided => index <= ledger.committed() && ledger.ids.iter().any(in_snapshot),
                 };
                 self.findings.judge(&mark, &"", is_true);
-                // The simple layout fills these entries.
+                // The table of the logs fills these entries.
                 let is_filled = index <= node.last_committed();
                 (self.findings).require(is_committed || !is_filled, "copies", &|| format!("Filled {index}"));
                 if index < node.last_index() {

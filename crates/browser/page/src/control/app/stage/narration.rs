@@ -230,7 +230,7 @@ impl App {
             let has_cut = self.live.borrow().nodes().any(|node| !node.cut.is_empty());
             previous_page::set_interrupts(
                 self.can_take_sides() && has_cut,
-                self.can_take_sides() && self.clients.borrow().has_told_call(),
+                self.can_take_sides() && self.clients.borrow().has_call_of_person(),
             );
         }
         let (awaited, roll_call) = {

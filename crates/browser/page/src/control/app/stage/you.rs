@@ -28,7 +28,12 @@ pub(in crate::control::app) struct You {
 impl App {
     /// Returns the node beside which the person stands at the shown instant: the leader of their side, if it has one.
     pub(crate) fn your_node(&self) -> NodeId {
-        let chosen = self.you.in_past.get().filter(|_| self.shows_past());
+        // The calls of a lesson reach both sides of a cut, so its client goes to the node that it has asked last.
+        let chosen = if !self.can_take_sides() && !self.shown().sides().is_empty() {
+            self.shown_lanes().talks.last_node(self.shown_at())
+        } else {
+            self.you.in_past.get().filter(|_| self.shows_past())
+        };
         self.shown()
             .node_at_place(chosen.or_else(|| self.shown_journal().place_at(self.shown_at())))
     }
@@ -100,6 +105,9 @@ impl App {
 
     /// Puts the person on the next side of a cut. Returns whether there is one.
     pub(crate) fn change_sides(&self) -> bool {
+        if !self.can_take_sides() {
+            return false;
+        }
         self.leave_replay();
         let (sides, beside) = (self.shown().sides(), self.your_node());
         let own = sides.iter().position(|side| side.nodes.contains(&beside));

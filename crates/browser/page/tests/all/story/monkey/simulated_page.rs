@@ -26,7 +26,7 @@ fn arrived<T>(line: &mut Line<T>, wall_ms: f64) -> Option<T> {
     line.pop_front_if(|(due, _)| *due <= wall_ms).map(|(_, it)| it)
 }
 
-/// A page. It begins in the simple layout.
+/// A page. It begins folded.
 pub(super) struct Page<'a> {
     pub(super) tempo: Cell<Tempo>,
     /// How long the next messages to and from the recorder take, in wall milliseconds.
