@@ -279,3 +279,27 @@ fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
         becomes("pre-candidate");
     });
 }
+
+#[test]
+fn a_snapshot_is_two_clicks_away_and_a_phone_shows_its_logs_below_the_text() {
+    drive("?view=simple&nodes=1", |page| {
+        page.resize(1440, 900);
+        page.click(".log-table .fold-button");
+        page.click("[data-do=see-snapshot]");
+        says(page, ".lesson", "Too far behind");
+        page.become_phone();
+        for position in 1..=4 {
+            let before = page.text(".lesson-head b");
+            page.click(".top .learn");
+            page.click(&format!("[data-sight]:nth-of-type({position})"));
+            wait_until(30.0, "another situation", || {
+                ![&*before, ""].contains(&&*page.text(".lesson-head b"))
+            });
+        }
+        says(page, "[data-do=lesson-next]", "Show the text");
+        page.click("[data-do=lesson-next]");
+        page.find(".sentence[data-prompt]");
+        page.tap(".to-logs");
+        crate::fitting::is_whole(page, ".lesson .caption, .side .log-rows b");
+    });
+}

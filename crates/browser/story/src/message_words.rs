@@ -64,7 +64,7 @@ pub fn meaning(flight: &Flight, cluster: &Cluster, read_since: Option<Instant>) 
         }
         MessageSummary::Refused { .. } => "I lack entries",
         MessageSummary::StaleTerm { .. } => "you are outdated",
-        MessageSummary::Snapshot { .. } => "all my data",
+        MessageSummary::Snapshot { .. } => "snapshot",
         MessageSummary::SnapshotReceived { .. } => "got it",
         MessageSummary::TimeoutNow { .. } => "take over",
         MessageSummary::Rejoin { .. } => "my disk is empty",

@@ -97,7 +97,7 @@ fn ask_about_sentence() {
     if app().slowed().is_some_and(|slowed| !slowed.is_paused) {
         app().command(Command::PlayOrPause);
     }
-    note_opener();
+    prepare_for_card();
     question_views::call(|views| (views.ask_why)(None));
 }
 
@@ -109,7 +109,7 @@ pub(super) fn is_card_open() -> bool {
 /// Opens the card of a node, an entry or a message.
 pub(super) fn open_card(selection: Selection) {
     let app = app();
-    note_opener();
+    prepare_for_card();
     questions().close_here();
     if let Selection::Message(message) = selection {
         app.clear_selection();
@@ -133,7 +133,12 @@ fn visit_message(flight: &Flight) {
     open_card(Selection::Message(flight.into()));
 }
 
-fn note_opener() {
+/// Brings the logs into view, and notes where the focus is.
+fn prepare_for_card() {
+    // An open list pushes the logs below the card, which lights them.
+    if let Some(side) = browser::find(".queue-lists > [open]").and(browser::find(".side")) {
+        browser::after(0, move || side.set_scroll_top(side.scroll_height()));
+    }
     if let Some(element) = browser::document()
         .active_element()
         .filter(|element| !is_in(element, ".inside"))
@@ -146,6 +151,9 @@ fn note_opener() {
 pub(super) fn return_focus() {
     let Some(opener) = OPENER.take() else { return };
     browser::after(0, move || {
+        if !opener.is_connected() {
+            return browser::focus(".cluster");
+        }
         // The ⋯ of a node is visible only while its node has the focus.
         let node = opener
             .closest(".seat")
@@ -271,6 +279,6 @@ fn ask(question: &str, source: Option<&Element>) {
         }
     }
     let question = completed(question, &app.shown());
-    note_opener();
+    prepare_for_card();
     question_views::call(|views| (views.ask_why)(Some(question)));
 }

@@ -1,6 +1,6 @@
 //! The queues, and all ways to submit operations.
 
-pub(crate) mod all_queues;
+mod all_queues;
 pub(crate) mod console;
 pub(crate) mod latencies;
 pub(crate) mod load;

@@ -173,7 +173,7 @@ pub(crate) fn RulesDialog() -> impl IntoView {
     view! {
         <dialog id=DIALOG class="rules" aria-labelledby="rules-title" on:close=widgets::on(|_: web_sys::Event| question_views::call(|views| (views.cancel_what_breaks)()))>
             <h2 id="rules-title" tabindex="-1" autofocus>"Rules of Raft"</h2>
-            <p>"Untick a rule, cause some faults, and see what breaks. A run in which a rule was ever off is labelled “ablated”."</p>
+            <p>"Untick a rule, cause some faults, and see what breaks. A run in which a rule was ever off is labelled “rule off”."</p>
             <p class="rules-label" hidden=panel_flag(|panel| panel.ablation.label.is_none())>
                 <span>{panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())}</span>
             </p>

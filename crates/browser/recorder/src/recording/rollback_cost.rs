@@ -36,7 +36,7 @@ impl Recording {
                 )
             } else {
                 format!(
-                    "This run is ablated: your cluster will take over its rules, and any damage to its queues. {undone}"
+                    "A rule is off in this run: your cluster will take over its rules, and any damage to its queues. {undone}"
                 )
             }
         } else {

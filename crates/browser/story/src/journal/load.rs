@@ -1,5 +1,6 @@
 //! Tells a load from single calls, and sums it up. A journal cannot have an entry for each of 10,000 calls a second.
 
+use ftqueue::QueueError;
 use raft_core::{Duration, Instant};
 
 use super::{Author, Record};
@@ -40,6 +41,11 @@ pub struct LoadSum {
 }
 
 impl LoadSum {
+    /// Reports whether a refusal is part of a healthy load: its pop can overtake its push, and its queue can exist already.
+    pub fn expects(refusal: &QueueError) -> bool {
+        matches!(refusal, QueueError::Empty | QueueError::LabelTaken { .. })
+    }
+
     /// Counts a call that has ended.
     pub fn add(&mut self, at: Instant, has_failed: bool) {
         if self.count == 0 {

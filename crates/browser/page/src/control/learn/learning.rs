@@ -11,6 +11,9 @@ use crate::control::browser::site_storage::Store;
 use crate::control::browser::{self, site_files};
 use crate::state::learn::progress;
 
+/// The situation in which a leader sends its snapshot. A live cluster needs thousands of entries for that.
+pub(crate) const SNAPSHOT_SITUATION: &str = "snapshot-for-who-lags";
+
 /// The field of the address that names the open lesson.
 const FIELD: &str = "learn";
 /// The text before a whole lesson in an address.

@@ -152,7 +152,7 @@ fn awaited(leader: &Node, status: &Status) -> Option<LogIndex> {
     };
     let old = open()
         .take_while(|(index, entry)| entry.term < status.term && is_confirmed(*index))
-        .last();
+        .max_by_key(|(index, entry)| (!is_bookkeeping(&entry.payload), *index));
     let own = || open().find(|(_, entry)| entry.term == status.term && !is_bookkeeping(&entry.payload));
     old.or_else(own).or_else(|| open().next_back()).map(|(index, _)| index)
 }

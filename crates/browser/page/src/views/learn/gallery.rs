@@ -20,6 +20,14 @@ use crate::views::share;
 /// What the dialog *Alter* offers.
 const ALTERATIONS: &str = "Change a nextIndex, cut a log, or let a removed leader step down early";
 
+/// The situations that people look for by name.
+const SIGHTS: [(&str, &str); 4] = [
+    ("first-election", "an election"),
+    ("split-vote", "a tie"),
+    ("figure-8", "figure 8"),
+    (learning::SNAPSHOT_SITUATION, "a snapshot"),
+];
+
 /// The button that shows or hides the gallery.
 #[component]
 pub(crate) fn LearnButton() -> impl IntoView {
@@ -106,10 +114,16 @@ pub(crate) fn Gallery() -> impl IntoView {
                     on:input=widgets::on(move |event: web_sys::Event| query.set(event_target_value(&event))) />
                 <p role="status">{move || status(shown, &query.get())}</p>
             </div>
+            <div class="gallery-sights" hidden=move || !query.read().is_empty()>"Just watch:"{SIGHTS.map(sight).collect_view()}</div>
             {path::lessons(shown)}
             {tools(shown)}
         </section>
     }
+}
+
+fn sight((name, label): (&'static str, &'static str)) -> AnyView {
+    view! { <button data-sight=name on:click=act(move || app().open_named_lesson(name.to_owned()))>{label}</button> }
+        .into_any()
 }
 
 /// Returns the result of the search, or else the progress on the path.

@@ -45,6 +45,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                 <span class="num" hidden=lesson_flag(|view| view.about.steps == 1)>
                     {lesson_text(|view| format!("{} of {}", view.bookmark.step + 1, view.about.steps))}
                 </span>
+                <button class="to-logs" on:click=act(lights::show_logs)>"Logs"</button>
                 <HallButton />
                 <button class="close" aria-label="Close the lesson" title="Your place is kept" on:click=close>"×"</button>
             </div>

@@ -8,7 +8,7 @@ use web_sys::{Element, Event};
 
 use super::queue_box::item_views;
 use crate::control::app::app;
-use crate::control::{browser, load};
+use crate::control::load;
 use crate::state::queue::no_queues::no_queues;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, item, list};
@@ -41,11 +41,6 @@ pub(super) fn AllQueues() -> impl IntoView {
             </div>
         </details>
     }
-}
-
-/// Opens the list.
-pub(crate) fn open() {
-    browser::find(".all-queues").map(|list| list.set_attribute("open", ""));
 }
 
 fn rows(cluster: &Cluster, chosen: Option<NodeId>) -> Vec<Item> {

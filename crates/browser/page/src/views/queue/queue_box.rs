@@ -98,11 +98,16 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
     }
 }
 
+/// Opens the list *All queues*.
+pub(crate) fn open_all_queues() {
+    browser::find(".all-queues").map(|list| list.set_attribute("open", ""));
+}
+
 /// Lists the items that a click on their number asks for.
 fn show_all(event: &web_sys::MouseEvent) {
     if event_target::<web_sys::Element>(event).class_list().contains("more") {
         app().unfold(Part::Queue, true);
-        super::all_queues::open();
+        open_all_queues();
     }
 }
 

@@ -16,7 +16,7 @@ pub(crate) type Point = (f64, f64);
 const WITH_ARC: f64 = 1.28;
 
 /// The boxes that are taken: the centre and the half size of each.
-#[derive(Default)]
+#[derive(Clone, Default, PartialEq)]
 pub(crate) struct Room {
     taken: Vec<(Point, Point)>,
 }

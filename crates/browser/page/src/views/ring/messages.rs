@@ -15,6 +15,7 @@ use super::geometry::{ASPECT, centre_of, node_radius};
 use super::picture::{DRAWN, Picture};
 use super::wall_geometry::{Group, walled_groups};
 use crate::control::app::app;
+use crate::control::browser;
 use crate::control::language::translated;
 use crate::views::common::canvas::{self, Palette};
 
@@ -25,6 +26,8 @@ const LABELS_MAX: usize = 14;
 /// The smallest size of a word, in pixels, and its size as a part of the stage's width.
 const WORD_PX_MIN: f64 = 14.0;
 const WORD_SIZE: f64 = 0.023;
+/// What a pill must not cover, besides the nodes.
+const TAKEN: &str = ".side-size, .you, .you-says, .tickets, .count[data-placed]";
 /// The length of a trail, as a part of the way.
 const TRAIL: f64 = 0.45;
 
@@ -276,14 +279,25 @@ impl Sheet<'_> {
         else {
             return;
         };
-        let mut room = Room::around(&ring, ".side-size, .you, .you-says, .tickets, .count[data-placed]");
+        let mut room = Room::around(&ring, TAKEN);
+        // The words at the nodes change only after this frame, and when time stands, no other follows.
+        if app().shows_past() || app().is_time_stopped() {
+            let measured = room.clone();
+            browser::after(0, move || {
+                if Room::around(&ring, TAKEN) != measured {
+                    app().redraw();
+                }
+            });
+        }
+        // A single pill cannot be taken for that of another link.
+        let reach = if worded.len() == 1 { 9.0 } else { 5.5 };
         for (flight, word) in worded {
             let half = context.measure_text(word).map_or(0.0, |text| text.width()) / 2.0 + size * 0.7;
             let (x, y) = self.at(flight, self.ways.progress(flight, self.now).0);
             let wanted = (x.min(self.width - half - 1.0).max(half + 1.0), y);
             let is_on_canvas =
                 |(x, y): Point| x > half && x < self.width - half && y > radius && y < self.width * ASPECT - radius;
-            match room.take(wanted, (half + 2.0, radius + 2.0), 5.5 * radius, &is_on_canvas) {
+            match room.take(wanted, (half + 2.0, radius + 2.0), reach * radius, &is_on_canvas) {
                 Some(place) => pills.push((flight, word, place, half)),
                 None => self.dot(flight, 1.0),
             }

@@ -12,7 +12,7 @@ use crate::views::common::widgets::{self, act, text};
 
 /// The id of the dialog.
 const DIALOG: &str = "embed-dialog";
-use crate::views::queue::all_queues;
+use crate::views::queue::queue_box;
 
 /// What a frame can show: its word in the address, its name, and a good height in pixels.
 const PARTS: [(&str, &str, u32); 5] = [
@@ -32,7 +32,7 @@ pub(crate) fn start() {
         let _ = page.set_attribute("data-embed", word);
         if word == "logs" {
             // This frame shows the queues below the logs.
-            all_queues::open();
+            queue_box::open_all_queues();
         }
     }
 }

@@ -163,15 +163,16 @@ fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
     let gap = node_radius(nodes) * width * GAP;
     for element in browser::find_all(layer, ".count") {
         let own = centre(element.get_attribute("data-count")?.parse().ok()?);
-        // From the best to the last resort: whether it is short, the gap, and whether it must be beside its node.
+        // From the best to the last resort: its form, the gap, and whether it must be beside its node.
         let attempts = [
-            (false, gap, true),
-            (false, 0.0, true),
-            (true, 0.0, true),
-            (true, 0.0, false),
+            ("wide", gap, true),
+            ("wide", 0.0, true),
+            ("narrow", 0.0, true),
+            ("slots", 0.0, true),
+            ("slots", 0.0, false),
         ];
-        let shift = attempts.into_iter().find_map(|(is_short, gap, must_be_beside)| {
-            let _ = element.toggle_attribute_with_force("data-short", is_short);
+        let shift = attempts.into_iter().find_map(|(form, gap, must_be_beside)| {
+            let _ = element.set_attribute("data-form", form);
             let size = element.get_bounding_client_rect();
             let half = (size.width() / 2.0, size.height() / 2.0);
             let least = (space.left() - stage.left() + half.0, space.top() - stage.top() + half.1);

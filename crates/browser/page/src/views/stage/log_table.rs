@@ -105,7 +105,7 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
                 on:wheel=widgets::on(move |event| if source.is_page() { scroll.turn(&event) })>{rows}</div>
             <div class="log-foot">
                 <p class="log-key" hidden=source.flag(is_early)>
-                    <span data-word="committed"><i class="firm"></i>"committed"</span><span data-word="uncommitted"><i></i>"not yet"</span>
+                    <span data-word="committed"><i class="firm"></i>"committed"</span><span data-word="uncommitted"><i></i>{source.text(outline_meaning)}</span>
                     <span data-word="term">"numbers: terms"</span><span data-word="snapshot"><i class="snapshot"></i>"snapshot"</span>
                     <span data-word="configuration"><i class="new-members"></i>"members"</span><span data-word="no-op"><i class="no-op"></i>"new leader"</span>
                     <span data-word="session"><i class="set-up"></i>"preparation"</span><span data-word="writing"><i class="unflushed"></i>"being written"</span>
@@ -114,6 +114,16 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
             </div>
         </section>
     }
+}
+
+/// Returns what an outlined entry means. A crashed node has forgotten which entries are committed.
+fn outline_meaning(screen: &Screen) -> String {
+    if screen.cluster.members_only().all(Node::is_up) {
+        "not yet"
+    } else {
+        "not known"
+    }
+    .to_owned()
 }
 
 fn detail_of(screen: &Screen) -> Detail {
@@ -221,13 +231,13 @@ fn entries(screen: &Screen, node: &Node, row: &log_table::Row) -> Vec<Item> {
     let of_lesson = of_lesson.and_then(|(id, index)| Some((index, Some(screen.cluster.node(id)?.entry(index)?.term))));
     let (id, (base, taken)) = (node.id, row.snapshot.unwrap_or_default());
     let snapshot = row.snapshot.map(|(_, width)| item(format!("snapshot {base} {width}"), move || {
-let word = if width >= log_table::SNAPSHOT_WORD_WIDTH { "snapshot" } else { "▣" };
-view! { <i class="snapshot" title=format!("A snapshot replaces entries 1 to {base}") data-index=base.to_string() data-meant=is_meant(id, 1..=base.0) style:--w=width.to_string()>{word}</i> }
-}));
+        let word = if width >= log_table::SNAPSHOT_WORD_WIDTH { "snapshot" } else { "▣" };
+        view! { <i class="snapshot" title=format!("A snapshot replaces entries 1 to {base}") data-index=base.to_string() data-meant=is_meant(id, 1..=base.0) style:--w=width.to_string()>{word}</i> }
+    }));
     let (last, count) = (row.folded, row.folded.saturating_sub(base.0));
     let fold = (count > 0).then(|| item(format!("+{count} {last} {taken}"), move || {
-view! { <i class="earlier" title="Earlier entries" data-index=last.to_string() data-meant=is_meant(id, base.0 + 1..=last) style:--taken=taken.to_string()>{format!("+{count}")}</i> }
-}));
+        view! { <i class="earlier" title="Earlier entries" data-index=last.to_string() data-meant=is_meant(id, base.0 + 1..=last) style:--taken=taken.to_string()>{format!("+{count}")}</i> }
+    }));
     let cells = row
         .cells
         .iter()

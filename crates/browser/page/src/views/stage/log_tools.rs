@@ -5,6 +5,7 @@ use raft_core::{LogIndex, NodeId};
 use web_sys::{Event, WheelEvent};
 
 use crate::control::app::app;
+use crate::control::learn::learning::SNAPSHOT_SITUATION;
 use crate::state::folds::Part;
 use crate::state::stage::log_table::span;
 use crate::state::why;
@@ -67,6 +68,8 @@ pub(super) fn buttons() -> AnyView {
         <div class="log-tools">
             <button data-do="set-up-logs" aria-haspopup="dialog" title="Type logs of your own, and ask about them"
                 on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up…"</button>
+            <button data-do="see-snapshot" title="Watch a leader send a snapshot, in a simulated run"
+                on:click=act(|| app().open_named_lesson(SNAPSHOT_SITUATION.to_owned()))>"Snapshot…"</button>
             <TermsButton />
         </div>
         <FoldButton part=Part::Logs title="Indexes, match, next, and all entries" />

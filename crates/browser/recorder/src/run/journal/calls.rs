@@ -86,7 +86,11 @@ impl Calls {
                         if sum.is_due(at) {
                             sums.push((sum.last, sum.take()));
                         }
-                        sum.add(at, !matches!(event, ClientEvent::Returned(Ok(_))));
+                        let has_failed = match &event {
+                            ClientEvent::Returned(result) => result.as_ref().is_err_and(|it| !LoadSum::expects(it)),
+                            _ => true,
+                        };
+                        sum.add(at, has_failed);
                     }
                     _ => {}
                 },

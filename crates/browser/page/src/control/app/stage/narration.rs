@@ -3,11 +3,11 @@
 use std::cell::{Cell, Ref, RefCell};
 
 use leptos::prelude::*;
-use node::client::OperationResult;
+use node::client::{Failure, OperationResult};
 use node::codec;
 use page_protocol::{Request, ToRecorder};
 use raft_core::Instant;
-use story::journal::{Act, Action, ActionId, Author, Setup};
+use story::journal::{Act, Action, ActionId, Author, LoadSum, Setup};
 use story::{Sentence, Story, Suggestion, keeps_log};
 
 use crate::control::app::{App, app};
@@ -114,11 +114,11 @@ impl App {
 
     /// Counts a call of the load that has ended.
     pub(crate) fn count_load(&self, done: &OperationResult) {
-        self.narration
-            .live
-            .borrow_mut()
-            .load
-            .add(done.returned, done.result.is_err());
+        let has_failed = match &done.result {
+            Err(Failure::Queue(refusal)) => !LoadSum::expects(refusal),
+            result => result.is_err(),
+        };
+        self.narration.live.borrow_mut().load.add(done.returned, has_failed);
     }
 
     /// Changes the live story, and sends the new entries to the recorder. The acts of one task of the browser are one gesture.
@@ -175,9 +175,9 @@ impl App {
         !self.shows_lesson() && self.signals.side_tab.get_untracked() == SideTab::Story
     }
 
-    /// Reports whether the page still holds controls back, because a person has done nothing and has not asked for the workbench.
+    /// Reports whether the page still holds controls back, because a person has done nothing and has not unfolded the queue.
     pub(crate) fn is_untouched(&self) -> bool {
-        !self.is_unfolded(Part::Tools) && !self.shows_past() && !self.has_person_acted()
+        !self.is_unfolded(Part::Queue) && !self.shows_past() && !self.has_person_acted()
     }
 
     /// Announces an event to screen readers, unless they read it in the story.

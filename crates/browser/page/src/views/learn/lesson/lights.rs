@@ -82,6 +82,13 @@ fn show_text(takes_focus: bool, is_new: bool) {
     }
 }
 
+/// Scrolls a narrow page until the logs are in view below the text.
+pub(super) fn show_logs() {
+    if let Some(logs) = browser::find(".side > .log-table") {
+        logs.scroll_into_view_with_bool(false);
+    }
+}
+
 fn light(before: &Lights, lights: &Lights) {
     let nodes = lights.nodes.iter().map(|id| id.0.to_string());
     let lit: Vec<String> = nodes.chain(lights.area.map(|area| name_of(area).to_owned())).collect();
