@@ -88,8 +88,19 @@ pub struct Check {
 pub struct Code {
     /// The name of the lines in `www/paper-code.txt`.
     pub name: String,
-    /// Expressions of these lines, each with its value where it first stands.
-    pub values: Vec<(String, String)>,
+    /// The values of its expressions.
+    pub values: Vec<CodeValue>,
+}
+
+/// The value that an expression has where it first stands.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CodeValue {
+    /// The expression, such as `request.term`.
+    pub expression: String,
+    /// Its value.
+    pub value: String,
+    /// The question that explains the value. It is empty for a setting, which no step of the run has caused.
+    pub question: String,
 }
 
 /// The inside of a message.

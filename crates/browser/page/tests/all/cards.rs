@@ -85,6 +85,10 @@ fn undated(rules: &[RuleUse]) -> Vec<RuleUse> {
     for check in rules.iter_mut().flat_map(|rule| &mut rule.checks) {
         check.question = why::without_instant(&check.question).to_owned();
     }
+    let code = rules.iter_mut().flat_map(|rule| &mut rule.code);
+    for value in code.flat_map(|code| &mut code.values) {
+        value.question = why::without_instant(&value.question).to_owned();
+    }
     rules
 }
 
@@ -137,8 +141,15 @@ impl Review {
                 format!("{} lacks an expression", code.name)
             });
 
+            for value in &code.values {
+                let is_setting = value.expression.contains(".rules.") || value.expression.contains(".features.");
+                self.require(value.question.is_empty() == is_setting, || {
+                    format!("{value:?} cannot be asked")
+                });
+            }
+
             // The code, computed with the shown values, must give the decision.
-            let text = |name: &str| &code.values.iter().find(|(own, _)| own == name).unwrap().1;
+            let text = |name: &str| &code.values.iter().find(|it| it.expression == name).unwrap().value;
             let value = |name: &str| text(name).parse::<u64>().unwrap();
             let refuses = match &*code.name {
                 "vote-log" => {
@@ -188,6 +199,14 @@ impl Review {
             self.require(title.as_ref().is_ok_and(is_right), || {
                 format!("{check:?} gets {title:?}")
             });
+        }
+        let values = rules.iter().flat_map(|rule| &rule.code).flat_map(|code| &code.values);
+        for value in values.filter(|it| !it.question.is_empty()) {
+            let answer = tab.card(&CardRequest::Why {
+                question: Some(value.question.clone()),
+                sentence: None,
+            });
+            self.require(answer.is_ok(), || format!("{value:?} gets {answer:?}"));
         }
         let expected = match &sentence.claim {
             C::TimesOut { node, .. } => format!("{node}’s timer runs out."),

@@ -1,5 +1,7 @@
 //! Puts the values of one step into the lines of Rust that have decided it.
 
+use story::cards::CodeValue;
+
 use crate::state::rules::excerpt::Excerpt;
 
 /// A line of code with values in it.
@@ -10,28 +12,28 @@ pub struct ValuedLine {
     /// How many spaces it has before the text, beyond those that all lines share.
     pub indent: usize,
     /// The text in pieces. A piece with a value ends with its expression.
-    pub pieces: Vec<(String, Option<String>)>,
+    pub pieces: Vec<(String, Option<CodeValue>)>,
 }
 
 /// Returns the marked lines of a function without their comments. Each value stands after the first use of its expression.
-pub fn with_values(excerpt: &Excerpt, values: &[(String, String)]) -> Vec<ValuedLine> {
+pub fn with_values(excerpt: &Excerpt, values: &[CodeValue]) -> Vec<ValuedLine> {
     let lines = excerpt
         .lines
         .iter()
         .filter(|line| line.is_marked && !line.text.trim().is_empty() && !line.text.trim_start().starts_with("//"));
     let indent = |text: &str| text.len() - text.trim_start().len();
     let shared = lines.clone().map(|line| indent(&line.text)).min().unwrap_or_default();
-    let mut unplaced: Vec<&(String, String)> = values.iter().collect();
+    let mut unplaced: Vec<&CodeValue> = values.iter().collect();
     lines
         .map(|line| {
             let (text, mut start, mut pieces) = (line.text.trim(), 0, Vec::new());
             while let Some((end, position)) = unplaced
                 .iter()
                 .zip(0..)
-                .filter_map(|((expression, _), position)| Some((end_of(expression, text)?, position)))
+                .filter_map(|(value, position)| Some((end_of(&value.expression, text)?, position)))
                 .min()
             {
-                pieces.push((text[start..end].to_owned(), Some(unplaced.remove(position).1.clone())));
+                pieces.push((text[start..end].to_owned(), Some(unplaced.remove(position).clone())));
                 start = end;
             }
             pieces.push((text[start..].to_owned(), None));
@@ -63,14 +65,18 @@ mod tests {
     fn a_value_follows_the_first_whole_use_of_its_expression() {
         let file =
             "= a | a.rs | f | 7\n|fn f(term: Term) {\n>    // term\n>    if it.term > term_at(term) {\n>        term\n";
-        let values = [("term", "1"), ("it.term", "2")].map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let values = [("term", "1"), ("it.term", "2")].map(|(expression, value)| CodeValue {
+            expression: expression.to_owned(),
+            value: value.to_owned(),
+            question: String::new(),
+        });
         let shown = with_values(&Excerpt::find_all(file, "a")[0], &values)
             .into_iter()
             .map(|line| {
                 let pieces = line
                     .pieces
                     .into_iter()
-                    .map(|(text, value)| text + &value.unwrap_or_default());
+                    .map(|(text, value)| text + &value.map(|it| it.value).unwrap_or_default());
                 format!("{} {} {}", line.number, line.indent, pieces.collect::<String>())
             });
         assert_eq!(

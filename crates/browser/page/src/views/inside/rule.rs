@@ -1,7 +1,7 @@
 //! The use of a rule: its words, its conditions with this run's values, and its lines of Rust.
 
 use leptos::prelude::*;
-use story::cards::{Check, Code, RuleUse};
+use story::cards::{Check, Code, CodeValue, RuleUse};
 
 use super::parts;
 use crate::state::inside::code::{ValuedLine, with_values};
@@ -86,6 +86,14 @@ fn excerpt(excerpt: Excerpt, code: &Code) -> AnyView {
 }
 
 fn line(line: ValuedLine) -> impl IntoView {
-    let piece = |(text, value): (String, Option<String>)| (text, value.map(|value| view! { <mark>{value}</mark> }));
+    let mark = |CodeValue { value, question, .. }| {
+        let value = if question.is_empty() {
+            value.into_any()
+        } else {
+            view! { <button data-why=question>{value}</button> }.into_any()
+        };
+        view! { <mark>{value}</mark> }
+    };
+    let piece = |(text, value): (String, Option<CodeValue>)| (text, value.map(mark));
     view! { <span style:--indent=line.indent.to_string()>{line.pieces.into_iter().map(piece).collect_view()}</span> }
 }

@@ -6,6 +6,7 @@ mod draft;
 mod elections;
 pub(super) mod others;
 pub(super) mod replication;
+mod values;
 
 use raft_core::{CommitHold, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent};
 use story::cards::RuleUse;
@@ -70,13 +71,23 @@ pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
 /// Lets the questions of a rule ask about the instant of its step. A count is explained with the answer that has just arrived. Any other
 /// value is explained as the node has found it, because the step may change it.
 pub(super) fn dated(mut rule: RuleUse, step_at: Instant) -> RuleUse {
+    let before = Instant(step_at.0.saturating_sub(1));
     for check in &mut rule.checks {
         let at = match check.question.parse() {
             Ok(Topic::Role(_) | Topic::Leads(_) | Topic::Committed(..)) => step_at,
-            Ok(_) => Instant(step_at.0.saturating_sub(1)),
+            Ok(_) => before,
             Err(_) => continue,
         };
         check.question = format!("at instant {at}, {}", check.question);
+    }
+    let values = rule.code.iter_mut().flat_map(|code| &mut code.values);
+    for value in values.filter(|value| !value.question.is_empty()) {
+        let at = if values::is_found(&value.expression) {
+            before
+        } else {
+            step_at
+        };
+        value.question = format!("at instant {at}, {}", value.question);
     }
     rule
 }

@@ -4,9 +4,10 @@ use std::cmp::Ordering;
 use std::fmt::Display;
 
 use raft_core::{LogIndex, NodeId, Rule, Rules, Term};
-use story::cards::{Check, Code, LogCell, RuleUse};
+use story::cards::{Check, Code, CodeValue, LogCell, RuleUse};
 use story::quorum::{Tally, Threshold};
 
+use super::values::topic_of;
 use crate::why::cards::transition::Core;
 use crate::why::topic::Topic;
 
@@ -15,6 +16,8 @@ pub(super) struct Draft {
     rule: RuleUse,
     /// The node that applies it.
     id: NodeId,
+    /// The node whose message it handles, or else the node itself.
+    sender: NodeId,
 }
 
 impl Draft {
@@ -29,7 +32,13 @@ impl Draft {
         Draft {
             rule,
             id: core.view().id,
+            sender: core.view().id,
         }
+    }
+
+    /// Names the node from which the values of the message come.
+    pub(super) fn sent_by(self, sender: NodeId) -> Draft {
+        Draft { sender, ..self }
     }
 
     pub(super) fn refusal(mut self, is_refusal: bool) -> Draft {
@@ -123,12 +132,18 @@ impl Draft {
 
     /// Adds the lines with this name in `www/paper-code.txt`, and the values of their expressions.
     pub(super) fn code(mut self, name: &str, values: &[(&str, &dyn Display)]) -> Draft {
-        let values = values
-            .iter()
-            .map(|(expression, value)| ((*expression).to_owned(), value.to_string()));
+        let with_question = |&(expression, value): &(&str, &dyn Display)| {
+            let topic = topic_of(name, expression, values, self.id, self.sender);
+            CodeValue {
+                expression: expression.to_owned(),
+                value: value.to_string(),
+                question: topic.map(|topic| topic.to_string()).unwrap_or_default(),
+            }
+        };
+        let values = values.iter().map(with_question).collect();
         self.rule.code.push(Code {
             name: name.to_owned(),
-            values: values.collect(),
+            values,
         });
         self
     }

@@ -122,6 +122,7 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         ),
     };
     let mut draft = Draft::new(&step.before, outcome, rule, paper)
+        .sent_by(*candidate)
         .refusal(refusal.is_some())
         .check_term(term, view.term);
     if term < view.term {
@@ -274,6 +275,7 @@ pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
         rule,
         "§5.1, figure 2",
     )
+    .sent_by(step.message.as_ref().map_or(id, |(sender, _)| *sender))
     .check(
         theirs > ours,
         ["The message has a higher term.", "The message has no higher term."],
@@ -293,6 +295,7 @@ pub(super) fn follow(step: &Transition, leader: NodeId) -> RuleUse {
     let known = view.leader.filter(|_| view.term == term);
     let rule = "Only the winner of a term sends entries and heartbeats. A node that gets one follows the sender, and a candidate gives up.";
     Draft::new(&step.before, format!("{id} follows {leader}."), rule, "§5.2, figure 2")
+        .sent_by(leader)
         .check_term(term, view.term)
         .code("follow", &[("self.leader", &optional(known)), ("leader", &leader.0)])
         .done()

@@ -50,6 +50,7 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
     }
     let rule = "A follower takes entries only from a current leader, and only if it has the entry before them. Then both logs are equal up to there.";
     let draft = Draft::new(&step.before, outcome?, rule, "§5.3, figure 2")
+        .sent_by(*leader)
         .refusal(is_refusal)
         .check_term(append.term, view.term);
     if append.term < view.term {
@@ -124,6 +125,7 @@ pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Op
         rule,
         "§5.3, figure 7",
     )
+    .sent_by(leader)
     .check(
         ours != theirs,
         [
@@ -161,6 +163,7 @@ pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex)
         rule,
         "§5.3, figure 2",
     )
+    .sent_by(follower)
     .check(
         index > known,
         [
@@ -195,6 +198,7 @@ pub(super) fn retry(step: &Transition, follower: NodeId, refused: LogIndex, next
         rule,
         "§5.3, figure 7",
     )
+    .sent_by(follower)
     .fact("The logs differ.", format!("prevLogIndex {refused}"))
     .explained_by(|id| Topic::NextIndex(id, follower))
     .about([(id, refused), (follower, refused)])
@@ -324,7 +328,7 @@ fn own_term_code(draft: Draft, core: &Core, term: Term) -> Draft {
 }
 
 pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleUse> {
-    let (_, Message::AppendEntries(append)) = step.message.as_ref()? else {
+    let (leader, Message::AppendEntries(append)) = step.message.as_ref()? else {
         return None;
     };
     let (id, known) = (step.id(), step.before.view().commit_index);
@@ -336,6 +340,7 @@ pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleU
         rule,
         "§5.3, figure 2",
     )
+    .sent_by(*leader)
     .check(
         append.leader_commit > known,
         [
