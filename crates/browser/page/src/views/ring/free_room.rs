@@ -59,9 +59,15 @@ impl Room {
         }
     }
 
-    /// Moves an element from where the style sheet puts it to the nearest free place in sight. `reach` is a part of the stage's width.
-    /// Returns what [`shift`] does.
-    pub(crate) fn nudge(&mut self, ring: &web_sys::Element, element: &web_sys::Element, reach: f64) -> bool {
+    /// Moves an element from where the style sheet puts it to the nearest free and allowed place in sight. `reach` is a part of the
+    /// stage's width. Returns what [`shift`] does.
+    pub(crate) fn nudge(
+        &mut self,
+        ring: &web_sys::Element,
+        element: &web_sys::Element,
+        reach: f64,
+        is_allowed: &dyn Fn(Point) -> bool,
+    ) -> bool {
         let _ = element
             .unchecked_ref::<web_sys::HtmlElement>()
             .style()
@@ -75,7 +81,10 @@ impl Room {
         let most = (stage.width() + side, stage.height() - half.1);
         let is_in_sight = |(x, y): Point| (least.0..=most.0).contains(&x) && (least.1..=most.1).contains(&y);
         let in_sight = (wanted.0.max(least.0).min(most.0), wanted.1.max(least.1).min(most.1));
-        let place = self.take(in_sight, half, stage.width() * reach, &is_in_sight);
+        let mut take =
+            |is_allowed: &dyn Fn(Point) -> bool| self.take(in_sight, half, stage.width() * reach, is_allowed);
+        // A place that is not allowed is still better than one on a node.
+        let place = take(&|place| is_in_sight(place) && is_allowed(place)).or_else(|| take(&is_in_sight));
         shift(
             element,
             "transform",

@@ -58,7 +58,7 @@ impl Group {
     }
 
     /// Reports whether a place outside of the ring is behind its wall.
-    pub(crate) fn has_outside(self, (x, y): (f64, f64)) -> bool {
+    fn has_outside(self, (x, y): (f64, f64)) -> bool {
         let (middle, (direction, half)) = (around(0.0, 0.0, self.count), self.angles());
         Math::cos(Math::atan2(y - middle.1, x - middle.0) - direction) > Math::cos(half)
     }
@@ -72,4 +72,9 @@ impl Group {
         let (from, to) = (behind_wall(from), behind_wall(to));
         (from * to < 0.0).then(|| from / (from - to))
     }
+}
+
+/// Reports whether no wall stands between two places outside of the ring.
+pub(crate) fn are_on_one_side(walls: &[Group], one: (f64, f64), other: (f64, f64)) -> bool {
+    (walls.iter()).all(|wall| wall.has_outside(one) == wall.has_outside(other))
 }

@@ -17,7 +17,7 @@ use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{Item, Text, current, item, list};
 use crate::views::ring::free_room::{self, Point, Room};
 use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
-use crate::views::ring::wall_geometry::{Group, walled_groups};
+use crate::views::ring::wall_geometry::{Group, are_on_one_side, walled_groups};
 
 /// What a count must not cover, besides the nodes.
 const TAKEN: &str = ".node-more, .side-size, .you, .tickets, .you-says, .ring-stage:has(.walls[hidden]) .link.cut span";
@@ -163,15 +163,17 @@ fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
     let gap = node_radius(nodes) * width * GAP;
     for element in browser::find_all(layer, ".count") {
         let own = centre(element.get_attribute("data-count")?.parse().ok()?);
-        // From the best to the last resort: its form, the gap, and whether it must be beside its node.
+        // From the best to the last resort: its form, the gap, and how much of it must be on the side of its node.
         let attempts = [
-            ("wide", gap, true),
-            ("wide", 0.0, true),
-            ("narrow", 0.0, true),
-            ("slots", 0.0, true),
-            ("slots", 0.0, false),
+            ("wide", gap, Some(1.0)),
+            ("wide", 0.0, Some(1.0)),
+            ("narrow", 0.0, Some(1.0)),
+            ("wide", 0.0, Some(0.0)),
+            ("narrow", 0.0, Some(0.0)),
+            ("slots", 0.0, Some(0.0)),
+            ("slots", 0.0, None),
         ];
-        let shift = attempts.into_iter().find_map(|(form, gap, must_be_beside)| {
+        let shift = attempts.into_iter().find_map(|(form, gap, part_beside)| {
             let _ = element.set_attribute("data-form", form);
             let size = element.get_bounding_client_rect();
             let half = (size.width() / 2.0, size.height() / 2.0);
@@ -187,9 +189,11 @@ fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
                     ((y - node.1).abs() - half.1).max(0.0),
                 )
             };
-            let is_behind = |wall: &Group, (x, y): Point| wall.has_outside((x / width, y / width));
-            let is_beside = |place: Point| {
-                walls.iter().all(|wall| is_behind(wall, place) == is_behind(wall, own))
+            let is_on_side =
+                |(x, y): Point| are_on_one_side(walls, (x / width, y / width), (own.0 / width, own.1 / width));
+            let is_beside = |place: Point, part: f64| {
+                let corners = [(-part, -part), (-part, part), (part, -part), (part, part)];
+                (corners.iter()).all(|(x, y)| is_on_side((place.0 + x * half.0, place.1 + y * half.1)))
                     && (1..=nodes as u8).all(|other| distance(place, centre(other)) + 1.0 >= distance(place, own))
             };
             let outwards = (
@@ -200,7 +204,7 @@ fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
                 (own.0 + outwards.0).max(least.0).min(most.0),
                 (own.1 + outwards.1).max(least.1).min(most.1),
             );
-            let is_allowed = |place| is_inside(place) && (!must_be_beside || is_beside(place));
+            let is_allowed = |place| is_inside(place) && part_beside.is_none_or(|part| is_beside(place, part));
             let (x, y) = room.take(wanted, (half.0 + gap, half.1 + gap), width / 1.5, &is_allowed)?;
             Some(format!("{}px {}px", (x - half.0) as i32, (y - half.1) as i32))
         });

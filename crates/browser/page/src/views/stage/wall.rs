@@ -124,7 +124,7 @@ fn clear_labels(layer: &Element) -> Option<bool> {
     let ring = layer.parent_element()?;
     let (mut room, mut has_moved) = (Room::around(&ring, ".node-more"), false);
     for label in browser::find_all(layer, ".side-size") {
-        has_moved |= room.nudge(&ring, &label, LABEL_WIDER);
+        has_moved |= room.nudge(&ring, &label, LABEL_WIDER, &|_| true);
     }
     Some(has_moved)
 }

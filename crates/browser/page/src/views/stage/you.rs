@@ -17,7 +17,7 @@ use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
 use crate::views::ring::free_room::{self, Room};
 use crate::views::ring::geometry::{ASPECT, LARGE_MAX, angle_of, around, centre_of, node_radius};
-use crate::views::ring::wall_geometry::walled_groups;
+use crate::views::ring::wall_geometry::{Group, are_on_one_side, walled_groups};
 
 /// How far *You* stand to the side of their node, in radians: usually, and at the top of a ring with few nodes.
 const ASIDE: (f64, f64) = (0.45, 0.62);
@@ -80,7 +80,8 @@ pub(crate) fn You(source: Source) -> impl IntoView {
             place.set(free);
             return Some(true);
         }
-        clear_tickets(&you)
+        let walls = source.peek(|screen| walled_groups(&screen.cluster.sides(), screen.cluster.nodes().count()));
+        clear_tickets(&you, free?, &walls)
     };
     let is_needed = Signal::derive(move || {
         now.track();
@@ -230,7 +231,7 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
     });
     let is_allowed = |(x, y): Point| {
         let is_in_sight = (x - stage_px / 2.0).abs() + half.0 < space_px / 2.0 && y > 0.0 && y < stage_px * ASPECT;
-        is_in_sight && (walls.iter()).all(|wall| wall.has_outside(in_parts((x, y))) == wall.has_outside(wanted))
+        is_in_sight && are_on_one_side(&walls, in_parts((x, y)), wanted)
     };
     let mut room = Room::around(&ring, ".node-more, .side-size");
     room.avoid_corners(&ring);
@@ -243,13 +244,15 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
     Some(free.map_or(wanted, in_parts))
 }
 
-/// Moves the tickets off the nodes and their words. Returns whether they have moved.
-fn clear_tickets(you: &web_sys::HtmlElement) -> Option<bool> {
+/// Moves the tickets off the nodes and their words, but not across a wall from `place`. Returns whether they have moved.
+fn clear_tickets(you: &web_sys::HtmlElement, place: Point, walls: &[Group]) -> Option<bool> {
     let (ring, tickets) = (you.closest(".ring-stage").ok()??, you.next_element_sibling()?);
     tickets.first_element_child()?;
     let mut room = Room::around(&ring, ".side-size, .you, .you-says");
     room.avoid_corners(&ring);
-    Some(room.nudge(&ring, &tickets, TICKETS_REACH))
+    let width = f64::from(ring.client_width());
+    let is_beside = |(x, y): Point| are_on_one_side(walls, (x / width, y / width), place);
+    Some(room.nudge(&ring, &tickets, TICKETS_REACH, &is_beside))
 }
 
 /// Returns the place outside the ring beside a node. `room` is the distance from the middle up to which *You* are in sight. The words at a node are above or below it, so the place is towards the left or right.
