@@ -54,20 +54,18 @@ const WATCH_PILLS: &str = "
     const context = document.querySelector('.ring-stage canvas').getContext('2d');
     const { clearRect, fillText } = context;
     window.pills = [];
-    context.clearRect = (...area) => { pills = []; window.painted = performance.now(); clearRect.apply(context, area); };
+    context.clearRect = (...area) => { pills = []; clearRect.apply(context, area); };
     context.fillText = (word, x, y) => {
         const size = parseFloat(context.font.match(/[\\d.]+px/)), half = context.measureText(word).width / 2 + size * 0.7;
         pills.push({ word, x: x - half, y: y - size * 1.3, width: 2 * half, height: size * 1.9 });
         fillText.call(context, word, x, y);
     };";
 
-/// Waits until the ring is no longer painted. Things make way for each other over a few frames, and the page rests up to 250 ms after each.
-/// In a task, time may run.
+/// Waits until no frame is due, because things make way for each other over a few frames. In a task, time may run, so the page never stands.
 fn until_arranged(page: &Page) {
     page.eval(
-        "window.painted = performance.now();
-         const end = painted + 3000;
-         for (let frame = 0; frame < 6 || performance.now() < Math.min(painted + 300, end); frame++) await new Promise(requestAnimationFrame);",
+        "const isArranged = () => document.querySelector('[data-still], .lesson .goal');
+         for (let frame = 0; frame < 6 || !isArranged(); frame++) await new Promise(requestAnimationFrame);",
     );
 }
 

@@ -152,7 +152,7 @@ fn a_branch_of_a_fixed_cluster_grows_through_a_joint_configuration_and_goes_live
         says(page, ".ring-foot", "old voters 1 2 3 and new voters 1 2 3 4");
         let outlines =
             "return [...document.querySelectorAll('.memberships path')].map((it) => it.getTotalLength() > 1)";
-        tests::wait_until(5.0, "both outlines", || page.eval(outlines) == json!([true, true]));
+        assert_eq!(page.eval(outlines), json!([true, true]));
         assert_eq!(page.status().nodes.len(), 3, "the live cluster is not affected");
 
         goes_back(page, past(page)["at_us"].as_u64().unwrap());

@@ -111,8 +111,8 @@ pub(crate) fn StartAll() -> impl IntoView {
 #[component]
 pub(crate) fn RingFoot() -> impl IntoView {
     let sentence = |app: &App| {
-        // An idle page renews its texts only when the recorder reports.
-        if app.is_unfolded(Part::Tools) {
+        // An idle page renews its texts only when the recorder reports. In the past, the note must not run ahead of the picture.
+        if app.is_unfolded(Part::Tools) && !app.shows_past() {
             app.signals.panel.track();
         }
         if let Some(progress) = app.change_progress() {

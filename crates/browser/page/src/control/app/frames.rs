@@ -33,6 +33,8 @@ const REST: (f64, f64) = (1.0, 250.0);
 const LIVELY_MS: f64 = 1_000.0;
 /// The pause between two frames while the page dozes, in wall milliseconds. The clock must be read this often.
 const DOZE_MS: i32 = node::clock::WAKE_MS_MAX as i32;
+/// The attribute of the root while no frame is due: everything has found its place, and a picture of the page can be taken.
+const STILL: &str = "data-still";
 
 /// What is drawn in each frame, and when.
 #[derive(Default)]
@@ -49,6 +51,8 @@ pub(super) struct Frames {
     dozes: Cell<Option<u32>>,
     /// The timer for the next frame, while the page pauses after the last one.
     rests: Cell<Option<u32>>,
+    /// Whether the root has [`STILL`].
+    is_still: Cell<bool>,
     painters: RefCell<Vec<Box<dyn Fn()>>>,
 }
 
@@ -62,7 +66,16 @@ impl App {
     /// Asks for one new frame, for a change that also occurs in an idle cluster.
     pub(crate) fn redraw(&self) {
         self.frames.changed.set(true);
+        self.set_still(false);
         self.wake();
+    }
+
+    fn set_still(&self, is_still: bool) {
+        if self.frames.is_still.replace(is_still) != is_still
+            && let Some(root) = browser::document().document_element()
+        {
+            let _ = root.toggle_attribute_with_force(STILL, is_still);
+        }
     }
 
     /// Calls `paint` in each frame in which something may have changed.
@@ -96,6 +109,7 @@ impl App {
         } else if !moving {
             return self.doze_without_frames();
         }
+        self.set_still(false);
         for paint in frames.painters.borrow().iter() {
             paint();
         }
@@ -121,6 +135,7 @@ impl App {
     fn doze_without_frames(&self) {
         // A clock that nobody reads counts as stopped, and nothing else may read it now.
         self.now();
+        self.set_still(!self.frames.changed.get());
         self.tell_whether_dozing();
         let timer = browser::after(DOZE_MS, || {
             let app = app();
