@@ -641,9 +641,12 @@ impl Page {
         self.wait_until_open();
     }
 
-    /// Resizes the window. Only Chromium can make it narrower than its own toolbars.
+    /// Gives the page this size. Only Chromium can make it narrower than its own toolbars.
     pub fn resize(&self, width: u32, height: u32) {
         if self.engine() != Engine::Chromium {
+            // WebDriver sets the size of the window with its toolbars.
+            let toolbars = self.eval("return Math.max(0, outerHeight - innerHeight)");
+            let height = height + toolbars.as_u64().unwrap_or_default() as u32;
             self.runtime
                 .block_on(self.browser.set_window_rect(0, 0, width, height))
                 .expect("a window can be resized");

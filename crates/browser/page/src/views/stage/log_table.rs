@@ -108,7 +108,7 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
                     <span data-word="committed"><i class="firm"></i>"committed"</span><span data-word="uncommitted"><i></i>{source.text(outline_meaning)}</span>
                     <span data-word="term">"numbers: terms"</span><span data-word="snapshot"><i class="snapshot"></i>"snapshot"</span>
                     <span data-word="configuration"><i class="new-members"></i>"members"</span><span data-word="no-op"><i class="no-op"></i>"new leader"</span>
-                    <span data-word="session"><i class="set-up"></i>"preparation"</span><span data-word="writing"><i class="unflushed"></i>"being written"</span>
+                    <span data-word="session"><i class="set-up"></i>"setup"</span><span data-word="writing"><i class="unflushed"></i>"writing"</span>
                 </p>
                 {source.is_page().then(|| log_tools::slider(scroll))}
             </div>
