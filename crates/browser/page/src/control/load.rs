@@ -10,6 +10,7 @@ use hdrhistogram::Histogram;
 use leptos::prelude::*;
 use node::client::Failure;
 use raft_core::{Instant, Term};
+use story::journal::LoadSum;
 
 use super::app::app;
 use super::browser::{self, wall_ms};
@@ -273,8 +274,7 @@ fn count(number: u64, returned: &SubmitResult) {
             return;
         }
         run.in_progress = run.in_progress.saturating_sub(1);
-        // A `pop` from the empty queue counts as a success.
-        if !matches!(returned.done.result, Ok(_) | Err(Failure::Queue(QueueError::Empty))) {
+        if LoadSum::is_failure(&returned.done.result) {
             run.failed += 1;
         }
         run.returned.push_back((run.ran_ms, returned.took.as_millis_f64()));

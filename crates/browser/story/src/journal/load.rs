@@ -1,6 +1,7 @@
 //! Tells a load from single calls, and sums it up. A journal cannot have an entry for each of 10,000 calls a second.
 
-use ftqueue::QueueError;
+use ftqueue::{Answer, QueueError};
+use node::client::Failure;
 use raft_core::{Duration, Instant};
 
 use super::{Author, Record};
@@ -44,6 +45,14 @@ impl LoadSum {
     /// Reports whether a refusal is part of a healthy load: its pop can overtake its push, and its queue can exist already.
     pub fn expects(refusal: &QueueError) -> bool {
         matches!(refusal, QueueError::Empty | QueueError::LabelTaken { .. })
+    }
+
+    /// Reports whether a result is a failure of the load.
+    pub fn is_failure(result: &Result<Answer, Failure>) -> bool {
+        match result {
+            Err(Failure::Queue(refusal)) => !LoadSum::expects(refusal),
+            result => result.is_err(),
+        }
     }
 
     /// Counts a call that has ended.

@@ -3,7 +3,7 @@
 use std::cell::{Cell, Ref, RefCell};
 
 use leptos::prelude::*;
-use node::client::{Failure, OperationResult};
+use node::client::OperationResult;
 use node::codec;
 use page_protocol::{Request, ToRecorder};
 use raft_core::Instant;
@@ -114,10 +114,7 @@ impl App {
 
     /// Counts a call of the load that has ended.
     pub(crate) fn count_load(&self, done: &OperationResult) {
-        let has_failed = match &done.result {
-            Err(Failure::Queue(refusal)) => !LoadSum::expects(refusal),
-            result => result.is_err(),
-        };
+        let has_failed = LoadSum::is_failure(&done.result);
         self.narration.live.borrow_mut().load.add(done.returned, has_failed);
     }
 
