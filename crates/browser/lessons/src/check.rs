@@ -3,6 +3,7 @@
 use raft_core::{Duration, Instant};
 use trace::UserAction;
 
+use crate::dare::{Attempt, Turn};
 use crate::judge::{Judge, judge_attempt};
 use crate::lesson::{Demand, Lesson, Setup, Step, Task};
 use crate::lines::LessonError;
@@ -47,8 +48,10 @@ pub fn check(lesson: &Lesson, seed: u64) -> Result<Played, LessonError> {
         return Err(LessonError::at(1, step.to_string()));
     }
     for step in &lesson.steps {
-        if let Some(task) = &step.task {
-            check_task(lesson, step, task, seed)?;
+        match &step.task {
+            Some(task) if task.dare.is_some() => check_dare(lesson, task, seed)?,
+            Some(task) => check_task(lesson, step, task, seed)?,
+            None => {}
         }
     }
     Ok(played)
@@ -59,6 +62,9 @@ pub fn check(lesson: &Lesson, seed: u64) -> Result<Played, LessonError> {
 /// # Errors
 /// The run contradicts a line.
 pub fn model_solution(lesson: &Lesson, step: &Step, seed: u64) -> Result<(TimedActions, Instant), LessonError> {
+    if lesson.is_dare() {
+        return Attempt::solved(lesson, seed).map(|attempt| (attempt.moves().to_vec(), attempt.stands_at()));
+    }
     let (mut stage, names) = start_of_task(lesson, step, seed)?;
     let before = stage.actions().len();
     let names = Judge::new(step, &stage.moment(), names).names;
@@ -66,6 +72,31 @@ pub fn model_solution(lesson: &Lesson, step: &Step, seed: u64) -> Result<(TimedA
         Player::new(&mut stage, names).run(script)?;
     }
     Ok((stage.actions()[before..].to_vec(), stage.now() + JUDGED_FOR))
+}
+
+/// Checks that the solution wins from stop to stop, that waiting does not, and that the same moves with the rule do no harm.
+fn check_dare(lesson: &Lesson, task: &Task, seed: u64) -> Result<(), LessonError> {
+    const WAITS: usize = 8;
+    let wrong = |why: &str| Err(LessonError::at(task.text.line, why));
+    let (solved, mut idle) = (Attempt::solved(lesson, seed)?, Attempt::new(lesson, seed)?);
+    for _ in 0..WAITS {
+        idle.take(Turn::Wait);
+    }
+    let setup = Setup {
+        seed,
+        ..lesson.setup.clone()
+    };
+    if !solved.moves().iter().all(|(_, action)| task.allows(action)) {
+        wrong("the solution has an action that the learner cannot use")
+    } else if !solved.is_won() {
+        wrong("the solution does not reach the goal")
+    } else if idle.is_won() {
+        wrong("the task is solved without any action")
+    } else if solved.harm_with_rule(&setup).is_some() {
+        wrong("the solution also does harm with all rules")
+    } else {
+        Ok(())
+    }
 }
 
 fn check_task(lesson: &Lesson, step: &Step, task: &Task, seed: u64) -> Result<(), LessonError> {

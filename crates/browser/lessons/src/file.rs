@@ -6,13 +6,16 @@ use std::ops::RangeInclusive;
 use page_protocol::{ActionKind, Area, LessonKind, Level};
 use raft_core::{Feature, Features, Instant, PRIORITY_DEFAULT, PRIORITY_MAX, Rule, Rules};
 
-use crate::lesson::{Choice, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
+use crate::lesson::{Choice, Dare, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
 use crate::lines::{self, LessonError, Line};
 use crate::sentence::{Caption, Condition, Declared, Phrase};
 use crate::words::PhraseKind;
 
 /// The name of the node that a learner has chosen, in the reply to a wrong answer.
 pub(crate) const GUESS: &str = "guess";
+
+/// The most moves that a challenge in turns can allow.
+const MOVES_MAX: u64 = 30;
 
 const TOO_MANY_PRIORITIES: &str = "the line “priorities:” has more numbers than the lesson has nodes";
 
@@ -203,6 +206,14 @@ impl Reader {
         Condition::parse(&line.text, &self.declared)
     }
 
+    fn following_instant_condition(&mut self) -> Result<Condition, String> {
+        let condition = self.following_condition()?;
+        if condition.lasts.0 > 0 {
+            return Err("this line is judged at one instant, so its condition cannot have a duration".to_owned());
+        }
+        Ok(condition)
+    }
+
     fn following_reason(&mut self) -> Result<Option<Caption>, String> {
         let line = self.next_if(|key| key == "because");
         line.map(|line| self.caption(&line)).transpose()
@@ -214,12 +225,7 @@ impl Reader {
         }
         match expected {
             Some(Expected::Choice(choices)) if line.key != "answer" => {
-                let (text, condition) = (self.caption(line)?, self.following_condition()?);
-                if condition.lasts.0 > 0 {
-                    return Err(
-                        "a choice is judged at one instant, so its condition cannot have a duration".to_owned(),
-                    );
-                }
+                let (text, condition) = (self.caption(line)?, self.following_instant_condition()?);
                 choices.push(Choice {
                     text,
                     is_right: line.key == "right",
@@ -254,6 +260,7 @@ impl Reader {
             text: self.caption(line)?,
             demands,
             solution: None,
+            dare: None,
         })
     }
 
@@ -275,6 +282,22 @@ impl Reader {
             }
             ("needs", None) if task.live_features.is_some() => {
                 task.needs_disks = one_of(&line.text, &[("disks", true)])?
+            }
+            ("moves", None) if task.live_features.is_none() && task.dare.is_none() => {
+                task.dare = Some(Dare {
+                    moves_max: number(&line.text, 1..=MOVES_MAX)? as u32,
+                    ..Dare::default()
+                });
+            }
+            ("hold" | "hint", None) => {
+                let dare = task.dare.as_mut();
+                let dare = dare.ok_or_else(|| format!("a line “{}:” needs a line “moves:” before it", line.key))?;
+                match line.key {
+                    "hold" => dare
+                        .holds
+                        .push((self.caption(line)?, self.following_instant_condition()?)),
+                    _ => dare.hints.push(self.caption(line)?),
+                }
             }
             ("allow", None) => {
                 let kinds = line.text.split(',').map(|word| one_of(word, &ACTION_KINDS));

@@ -3,7 +3,7 @@
 use node::protocol::AdminRequest;
 use page_protocol::{About, ActionKind, Area, GivenLogs};
 use raft_core::{COMPACT_AFTER_ENTRIES, Features, Instant, PRIORITY_DEFAULT, Rules};
-use trace::UserAction;
+use trace::{SimulatedFault, UserAction};
 
 use crate::sentence::{Caption, Condition, Phrase};
 
@@ -21,6 +21,17 @@ pub struct Lesson {
     pub run: Option<String>,
     /// The steps; at least one.
     pub steps: Vec<Step>,
+}
+
+impl Lesson {
+    /// Reports whether it is a challenge in turns.
+    pub fn is_dare(&self) -> bool {
+        self.dare().is_some()
+    }
+
+    pub(crate) fn dare(&self) -> Option<&Dare> {
+        self.steps.first()?.task.as_ref()?.dare.as_ref()
+    }
 }
 
 /// A cluster whose members are all down, with empty disks or with given logs.
@@ -126,6 +137,16 @@ pub struct Task {
     pub(crate) demands: Vec<Demand>,
     /// One way to reach the goals, in words and as a script.
     pub(crate) solution: Option<(Caption, Script)>,
+    pub(crate) dare: Option<Dare>,
+}
+
+/// What a challenge in turns has beyond its task.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Dare {
+    pub(crate) moves_max: u32,
+    /// Where time waits, each with what the page then says. An earlier one has priority.
+    pub(crate) holds: Vec<(Caption, Condition)>,
+    pub(crate) hints: Vec<Caption>,
 }
 
 /// What a task waits for, in order.
@@ -145,7 +166,7 @@ impl Task {
             UserAction::SetLink { .. } => ActionKind::Links,
             UserAction::AlterMessage { .. } => ActionKind::Messages,
             UserAction::FireTimer(_) => ActionKind::Timers,
-            UserAction::Submit(_) => ActionKind::Operations,
+            UserAction::Submit(_) | UserAction::Simulate(SimulatedFault::Call(..)) => ActionKind::Operations,
             UserAction::Wipe(_) | UserAction::Recover => ActionKind::Wipe,
             UserAction::Admin(AdminRequest::ChangeMembers(_)) => ActionKind::Members,
             UserAction::Admin(AdminRequest::TransferLeadership(_)) => ActionKind::Transfer,

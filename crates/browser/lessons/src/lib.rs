@@ -4,7 +4,7 @@
 //!    `the first entry of term 3 is on two disks`.
 //! 2. [`play()`] carries the script out on a [`Stage`]. The result has the instant of each step, its captions, and the
 //!    answers that the run gives to its questions.
-//! 3. A [`Judge`] follows a learner through the goals of a task.
+//! 3. A [`Judge`] follows a learner through the goals of a task. An [`Attempt`] plays a challenge in turns.
 //! 4. [`check()`] does all this for one seed, and fails if the run contradicts the file.
 //!
 //! *Architecture Invariant:* a lesson starts from empty disks, or from logs that can occur. From then on it sets no state of a node: it
@@ -15,6 +15,7 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 mod check;
+mod dare;
 mod draft;
 mod file;
 mod judge;
@@ -29,6 +30,7 @@ mod value;
 mod words;
 
 pub use check::{check, model_solution};
+pub use dare::{Attempt, TURNS_MAX, Turn};
 pub use draft::{file_of, phrases_for_nodes, sentences_about};
 pub use judge::{Judge, count_actions, judge_attempt};
 pub use lesson::{Lesson, Setup, Step, Task};

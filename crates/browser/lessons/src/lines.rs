@@ -35,7 +35,13 @@ const SCRIPT_KEYS: [&str; 19] = [
     "allow",
 ];
 /// These keys count only at the very start of a line. Older files can have their words in an indented text.
-const UNINDENTED_KEYS: [&str; 5] = ["logs", "extensions", "priorities", "needs", "source"];
+const UNINDENTED_KEYS: [&str; 6] = ["logs", "extensions", "priorities", "needs", "source", "moves"];
+/// Likewise, but a learner reads their text.
+const UNINDENTED_TEXT_KEYS: [&str; 2] = ["hold", "hint"];
+
+fn is_text(key: &str) -> bool {
+    TEXT_KEYS.contains(&key) || UNINDENTED_TEXT_KEYS.contains(&key)
+}
 
 /// The reason why a lesson cannot be read or played.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -103,7 +109,10 @@ pub(crate) fn split(text: &str) -> Result<Vec<Line>, LessonError> {
         }
         let is_indented = whole.starts_with(char::is_whitespace);
         let keyed = line.split_once(':').and_then(|(key, text)| {
-            let unindented = UNINDENTED_KEYS.into_iter().filter(|_| !is_indented);
+            let unindented = UNINDENTED_KEYS
+                .into_iter()
+                .chain(UNINDENTED_TEXT_KEYS)
+                .filter(|_| !is_indented);
             let mut keys = TEXT_KEYS.into_iter().chain(SCRIPT_KEYS).chain(unindented);
             Some((
                 keys.find(|known| known.eq_ignore_ascii_case(key.trim()))?,
@@ -137,7 +146,7 @@ pub(crate) fn limit_script(lines: &[Line]) -> Result<(), LessonError> {
     let words_in = |text: &str| text.replace(',', " , ").split_whitespace().count();
     let mut words = 0;
     for line in lines.iter().filter(|line| line.key != "run") {
-        words += if TEXT_KEYS.contains(&line.key) {
+        words += if is_text(line.key) {
             let braces = line.text.split('{').skip(1).filter_map(|rest| rest.split_once('}'));
             braces.map(|(inside, _)| words_in(inside)).sum()
         } else {
@@ -156,7 +165,7 @@ pub(crate) fn limit_script(lines: &[Line]) -> Result<(), LessonError> {
 /// Replaces each text that a learner reads by the next line of the translation.
 pub(crate) fn translate(lines: &mut [Line], translation: &str) -> Result<(), LessonError> {
     let mut translated = split(translation)?.into_iter();
-    for line in lines.iter_mut().filter(|line| TEXT_KEYS.contains(&line.key)) {
+    for line in lines.iter_mut().filter(|line| is_text(line.key)) {
         let other = translated.next().filter(|other| other.key == line.key);
         let lacks = || LessonError::at(line.number, "the translation lacks this line");
         line.text = other.ok_or_else(lacks)?.text;

@@ -7,6 +7,7 @@ use ftqueue::{Answer, Operation, QueueError};
 use node::Node;
 use node::Replica;
 use node::protocol::{NodeEvent, Reply};
+use page_protocol::{Harm, Receipt};
 use raft_core::{
     CommitHold, Configuration, Event, Features, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Role,
     Rules, Standing, Term, View, VoteRefusal,
@@ -151,6 +152,32 @@ impl<'a> Moment<'a> {
             .then_some(leader)
     }
 
+    /// Returns how the cluster contradicts the answers that its clients have got, if it does.
+    pub(crate) fn harm(&self) -> Option<Harm> {
+        let receipts = self.past.calls.iter().map(|call| Receipt {
+            operation: &call.operation,
+            sent: call.invoked,
+            answer: call.ended.and_then(|(at, result)| Some((at, result?))),
+        });
+        let leader = self.answering_leader();
+        Harm::find(&Vec::from_iter(receipts), &|qid| {
+            let queue = leader?.queues().queues().find(|queue| queue.qid == qid)?;
+            Some(queue.items.iter().copied().collect())
+        })
+    }
+
+    /// Returns the leader that must have every confirmed write, if it is on the client's side of a cut. It has applied an entry of its own
+    /// term, and no log has a later one.
+    fn answering_leader(&self) -> Option<&'a Node> {
+        let leader = self.leader()?;
+        let ids = Vec::from_iter(self.members.iter().map(|member| member.id));
+        let is_cut = |from, to| self.member(from).is_some_and(|member| !member.reaches(to));
+        let is_near = (self.past.beside).is_none_or(|id| trace::side_of(id, &ids, &is_cut).contains(&leader.id));
+        let is_latest = self.members.iter().all(|member| member.log_end().0 <= leader.term());
+        let has_applied = leader.term_at(leader.view()?.last_applied) == Some(leader.term());
+        leader.node.filter(|_| is_near && is_latest && has_applied)
+    }
+
     /// Reports whether there is a leader, all members run, and no link is cut.
     pub fn is_healthy(&self) -> bool {
         let is_well = |one: &Member| one.is_awake() && self.in_cluster().all(|other| one.reaches(other.id));
@@ -229,6 +256,8 @@ pub struct Past {
     pub(crate) committed: (LogIndex, Term),
     pub(crate) had_two_leaders_in_a_term: bool,
     pub(crate) violation: Option<String>,
+    /// The node on whose side of a cut the last call was made, if the run is simulated.
+    pub(crate) beside: Option<NodeId>,
 }
 
 impl Past {

@@ -11,8 +11,8 @@ use raft_core::{Config, Duration, Instant, NodeId, Options, Timing};
 use sim::World;
 use sim::check::WrongStep;
 use sim::checked_run::CheckedRun;
-use trace::UserAction;
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape, TapeSegment};
+use trace::{SimulatedFault, UserAction};
 
 use crate::lesson::Setup;
 use crate::moment::{Member, Moment, Past};
@@ -226,6 +226,9 @@ impl Stage for Simulation {
         }
         self.world.act(action).expect(OWN_RUN);
         self.actions.push((self.now(), action.clone()));
+        if let UserAction::Simulate(SimulatedFault::Call(id, ..)) = action {
+            self.past.beside = Some(*id);
+        }
         self.finish_instant(self.now());
         Ok(())
     }

@@ -3,7 +3,7 @@
 use raft_core::{Features, Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
-use crate::{Route, RunId};
+use crate::{DareView, Route, RunId};
 use trace::UserAction;
 
 /// The answer of a learner who only wants to see what happens.
@@ -30,8 +30,12 @@ pub enum LearnRequest {
     ReduceMotion(bool),
     /// Drops a [`Cue`] that was not sent yet, and gives later ones this number. The page then knows an outdated cue.
     NumberCues(u32),
-    /// Lets the lesson's run go on after its end, without the rest of the script.
+    /// Lets the lesson's run go on after its end, without the rest of the script. In a dare, it goes on to the next stop.
     RunOn,
+    /// Makes a move in a dare: the actions of one click.
+    Move(Vec<UserAction>),
+    /// Plays the solution of a dare in place of the learner's moves.
+    ShowSolution,
 }
 
 /// A report for the gallery or the lesson panel.
@@ -65,7 +69,7 @@ pub enum CueKind {
     Sequel,
     /// The consequence of an action in a challenge. The page then shows the instant of the action again.
     Preview,
-    /// The consequence of the action that solves a challenge.
+    /// The consequence of the action that solves a challenge, or of a turn in a dare.
     Solution,
 }
 
@@ -183,6 +187,11 @@ pub struct LessonView {
 }
 
 impl LessonView {
+    /// Returns the position, if this is a dare.
+    pub fn dare(&self) -> Option<&DareView> {
+        self.task.as_ref()?.dare.as_ref()
+    }
+
     /// Returns the question of the step, unless the learner has answered it.
     pub fn open_question(&self) -> Option<&QuestionView> {
         self.question.as_ref().filter(|question| question.reply.is_none())
@@ -236,6 +245,8 @@ pub struct TaskView {
     pub needs_disks: bool,
     /// The score, in a challenge.
     pub score: Option<Score>,
+    /// The position, if the challenge is a dare.
+    pub dare: Option<DareView>,
 }
 
 /// The kinds of actions that a challenge can allow.

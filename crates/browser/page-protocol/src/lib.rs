@@ -3,10 +3,12 @@
 //!
 //! Both directions are bytes of [`node::codec`]. A port, canvas or file is transferred with its message.
 
+mod dare;
 mod decision;
 mod exhaustive;
 mod future;
 mod given_logs;
+mod harm;
 mod learn;
 mod paper;
 mod request;
@@ -22,10 +24,12 @@ use node::protocol::{AdminRequest, Resume, ToNode};
 use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
+pub use self::dare::{DARES, DareView, dare_without};
 pub use self::decision::*;
 pub use self::exhaustive::*;
 pub use self::future::*;
 pub use self::given_logs::*;
+pub use self::harm::{Harm, Receipt};
 pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};

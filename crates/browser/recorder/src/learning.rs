@@ -2,6 +2,7 @@
 
 mod challenges;
 mod cues;
+mod dares;
 mod lesson_link;
 mod lesson_runs;
 mod live_tasks;
@@ -12,6 +13,7 @@ mod teaching;
 
 pub(crate) use own_lessons::read_lesson_file;
 
+use lessons::Turn;
 use page_protocol::{
     Bookmark, CueKind, FromRecorder, LIVE, LearnReport, LearnRequest, LessonFile, LessonView, Lights, NO_ANSWER,
     PREVIEW, Progress, RunId,
@@ -54,6 +56,11 @@ impl Learning {
             LearnRequest::Open(file, bookmark) => self.open_lesson(recording, file, bookmark),
             LearnRequest::Go(step) => self.go_to_step(recording, step),
             LearnRequest::Answer(choice) => self.answer_step(recording, choice),
+            LearnRequest::Move(actions) => self.make_move(recording, &actions),
+            LearnRequest::ShowSolution => self.show_solution(recording),
+            LearnRequest::Undo if self.is_dare() => self.undo_turn(recording),
+            LearnRequest::Restart if self.is_dare() => self.restart_dare(recording),
+            LearnRequest::RunOn if self.is_dare() => self.take_turn(recording, Turn::Wait),
             LearnRequest::Undo => self.undo_action(recording),
             LearnRequest::Restart => {
                 if let Some(open) = &mut self.open {
@@ -129,6 +136,10 @@ impl Learning {
             return;
         };
         self.cues.cancel();
+        if open.lesson.is_dare() {
+            let replays = open.run == Some(recording.view.run);
+            return self.show_dare(recording, replays);
+        }
         // A return to the same step keeps the reached goals.
         if open.bookmark.step == step && open.has_live_task() && open.judge.is_some() {
             return show_live(recording);

@@ -24,13 +24,14 @@ mod ledger;
 mod news;
 mod reader;
 mod recall;
+mod routine;
 mod scene;
 mod suggestion;
 mod unprompted;
 mod wording;
 
 use node::protocol::NodeEvent;
-use raft_core::{Instant, NodeId, Role, Term, Timing};
+use raft_core::{Instant, NodeId, Role, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
@@ -45,10 +46,11 @@ use news::News;
 pub use reader::{Place, Reader, Tempo};
 pub use recall::Recall;
 use recall::Said;
+pub use routine::Routine;
 pub use scene::keeps_log;
 use scene::{Request, Scene, Telling};
-pub use suggestion::Suggestion;
 use suggestion::Tried;
+pub use suggestion::{Suggestion, as_in_paper};
 pub use wording::name as call_name;
 pub(crate) use wording::{NAMED_MAX, listed, named};
 
@@ -99,6 +101,8 @@ pub struct Episode {
     pub heading: String,
     /// The author of the action. `None`: no action began this episode.
     pub author: Option<Author>,
+    /// The routine that its action has begun. Its sentences can still leave the usual course.
+    pub routine: Option<Routine>,
     /// What the story knew when it began.
     pub recall: Recall,
     /// The instant of the action, or of the first timeout of an election.
@@ -154,8 +158,14 @@ impl Story {
             .between(Instant::NEVER, Instant::NEVER)
             .find(|flight| flight.is_held());
         let release = held.map(|flight| Suggestion::Release(flight.id, flight.to));
-        let next = lengthen.or(release).or_else(|| self.tried.next(cluster));
+        let has_held = !self.ledger.is_doubtful() && cluster.rules == Rules::default();
+        let next = lengthen.or(release).or_else(|| self.tried.next(cluster, has_held));
         next.filter(|_| !self.is_open())
+    }
+
+    /// Notes that a person has taken a rule away, so that this is not suggested again.
+    pub fn note_dare(&mut self) {
+        self.tried.note_dare();
     }
 
     /// Returns what a person beside this node can try before the repair of a cut.
@@ -182,8 +192,9 @@ impl Story {
         self.close_before(at, cluster);
         self.news.forget_entries();
         let mut scene = Scene::new(at, action.id, Gesture::of(&action.acts, cluster), cluster);
-        self.add_episode(at, scene.gesture.names(action, cluster), self.recall(cluster))
-            .author = Some(action.author);
+        let routine = Routine::of(&scene.gesture, cluster).filter(|_| self.calls.open.is_empty());
+        let episode = self.add_episode(at, scene.gesture.names(action, cluster), self.recall(cluster));
+        (episode.author, episode.routine) = (Some(action.author), routine);
         self.calls.add(action);
         if let Act::Admin(request) = &scene.gesture.first {
             self.request = Some(Request::new(request.clone(), cluster));
@@ -346,6 +357,7 @@ impl Story {
             title,
             heading,
             author: None,
+            routine: None,
             recall,
             began,
             ended: None,
@@ -360,6 +372,7 @@ impl Story {
             match told.claim {
                 Claim::StillBelieves { node, .. } => self.said.believer = Some(node),
                 Claim::LacksData { .. } => self.said.lacks_data = true,
+                Claim::StepsDown { newer: None, .. } => self.tried.note_resignation(),
                 _ => self.said.dropped = told.claim.dropped_entry().or(self.said.dropped),
             }
         }

@@ -78,6 +78,13 @@ impl Passage {
         })
     }
 
+    /// Returns all episodes that begin after an instant, up to the end of their story.
+    pub fn after(run: RunId, all: &[Episode], at: Instant, end: Instant) -> Option<Passage> {
+        let first = all.iter().position(|episode| episode.began > at)?;
+        let passage = Passage::of(run, all, (first, all.len() - 1), end)?;
+        Some(Passage { until: end, ..passage })
+    }
+
     /// Returns the position of the episode that ends the election which this one causes. For example, a push right after a cut tells the
     /// election on the far side. Without such an election, returns the given position.
     pub fn end_of_election(all: &[Episode], position: usize) -> usize {
@@ -157,6 +164,8 @@ pub struct Pair {
     pub ends: [Still; 2],
     /// How they differ there.
     pub ending: Ending,
+    /// The step at which a rule says no, if the player must stop there.
+    pub stop: Option<usize>,
 }
 
 /// An instant of a run, for a picture.

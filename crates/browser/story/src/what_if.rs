@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use ftqueue::{Answer, Operation, Write};
+use ftqueue::Operation;
 use node::protocol::QueueSummary;
+use page_protocol::{Harm, Receipt};
 use raft_core::{Duration, Instant, NodeId, Rule, Rules, Standing, Term};
 use serde::{Deserialize, Serialize};
 use trace::{ClientEvent, Guarantee};
@@ -19,6 +20,7 @@ use crate::journal::{Journal, Record};
 #[expect(missing_docs, reason = "`Change` explains them")]
 pub enum Kind {
     First,
+    Tie,
     Lost,
     Earlier,
     Without,
@@ -28,8 +30,9 @@ pub enum Kind {
 
 impl Kind {
     /// All kinds, in the order in which the page tries them.
-    pub const ALL: [Kind; 6] = [
+    pub const ALL: [Kind; 7] = [
         Kind::First,
+        Kind::Tie,
         Kind::Without,
         Kind::Lost,
         Kind::Earlier,
@@ -41,6 +44,7 @@ impl Kind {
     pub fn name(self) -> &'static str {
         match self {
             Kind::First => "Another node is first",
+            Kind::Tie => "The votes are split",
             Kind::Lost => "Messages get lost",
             Kind::Earlier => "The crash comes earlier",
             Kind::Without => "Raft lacks a rule",
@@ -65,6 +69,32 @@ pub enum Change {
     Crash(NodeId, Instant),
     /// This node is cut off just before the episode.
     CutOff(NodeId),
+    /// The timers of these nodes run out together at this instant, without pre-vote.
+    Tie(Candidates, Instant),
+    /// The nodes follow this rule, which the run has switched off.
+    With(Rule),
+}
+
+/// Some of the first 64 nodes, as one bit for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Candidates(u64);
+
+impl Candidates {
+    /// Returns the nodes in ascending order.
+    pub fn iter(self) -> impl Iterator<Item = NodeId> {
+        (0..64)
+            .filter(move |bit| self.0 >> bit & 1 == 1)
+            .map(|bit| NodeId(bit + 1))
+    }
+}
+
+impl FromIterator<NodeId> for Candidates {
+    fn from_iter<I: IntoIterator<Item = NodeId>>(nodes: I) -> Candidates {
+        let bits = nodes
+            .into_iter()
+            .filter_map(|id| 1_u64.checked_shl(u32::from(id.0).checked_sub(1)?));
+        Candidates(bits.fold(0, |all, bit| all | bit))
+    }
 }
 
 /// What a node sends to all others at once.
@@ -92,6 +122,8 @@ impl Change {
             Change::Without(rule) => format!("What if Raft lacked the rule “{}”?", title(rule)),
             Change::Crash(node, _) => format!("What if the leader, {node}, had crashed meanwhile?"),
             Change::CutOff(node) => format!("What if the leader, {node}, had been cut off before?"),
+            Change::Tie(..) => "What if the votes had been split?".to_owned(),
+            Change::With(rule) => format!("The same moves with the rule “{}”", title(rule)),
         }
     }
 
@@ -99,8 +131,21 @@ impl Change {
     pub fn sentence(self) -> Option<String> {
         match self {
             Change::Lost(node, ..) => Some(format!("These messages of {node} get lost. No node receives them.")),
+            Change::With(rule) => Some(refusal_of(rule).to_owned()),
             _ => None,
         }
+    }
+}
+
+/// Returns the sentence with which a rule prevents the harm of a dare.
+fn refusal_of(rule: Rule) -> &'static str {
+    match rule {
+        Rule::FullMajority => "The rule says no: these nodes are not more than half of all.",
+        Rule::DeduplicateInMachine => "The rule says no: this push has already counted, so it changes nothing.",
+        Rule::CompareLogsBeforeVoting => "The rule says no: a candidate with an older log gets no vote.",
+        Rule::WaitForFsync => "The rule says no: a copy that is not on disk does not count.",
+        Rule::CommitOwnTermOnly => "The rule says no: copies of an entry from an earlier term commit nothing.",
+        _ => "Here the rule says no.",
     }
 }
 
@@ -115,8 +160,8 @@ pub struct Outcome {
     pub queues: Option<Vec<QueueSummary>>,
     /// The first guarantee that was violated.
     pub violation: Option<Guarantee>,
-    /// An item whose push was confirmed, that nobody has taken, and the leader that lacks it.
-    pub lost: Option<(i64, NodeId)>,
+    /// How the queues of the leader contradict the answers to the clients.
+    pub harm: Option<Harm>,
     /// A call without an answer.
     pub waiting: Option<Operation>,
     /// Whether the checkers have judged it, and all rules are on.
@@ -136,53 +181,46 @@ impl Outcome {
             queues: informed.map(|node| node.queues.queues.iter().filter(|it| it.size > 0).cloned().collect()),
             rival: rival_leader(cluster).map(|node| node.id),
             violation,
-            lost: None,
+            harm: None,
             waiting,
             is_judged: is_judged && cluster.rules == Rules::default(),
         }
     }
 
-    /// Looks for a lost item among the calls of a journal. Only a run with a violation can have one.
-    pub fn find_lost_item(&mut self, cluster: &Cluster, journal: &Journal) {
-        let is_informed = |leader: &&Node| self.violation.is_some() && leader.last_committed() == leader.last_index();
-        let Some(leader) = cluster.leader().filter(is_informed) else {
+    /// Looks for harm among the calls of a journal. Only a run with a violation or without a rule can have any.
+    pub fn find_harm(&mut self, cluster: &Cluster, journal: &Journal) {
+        if self.violation.is_none() && cluster.rules == Rules::default() {
             return;
-        };
-        let (mut open, mut owed, mut unanswered_pops) = (BTreeMap::new(), BTreeMap::<_, i64>::new(), 0);
-        for (_, record) in journal.entries() {
+        }
+        let (mut calls, mut open) = (Vec::<Receipt<'_>>::new(), BTreeMap::new());
+        for (at, record) in journal.entries() {
             match record {
+                // A load may have taken any item.
                 Record::Load(..) => return,
-                Record::Begun(_, client, Operation::Write(write)) => {
-                    unanswered_pops += usize::from(matches!(write, Write::Pop { .. }));
-                    open.insert(client, write);
+                Record::Begun(_, client, operation) => {
+                    open.insert(client, calls.len());
+                    calls.push(Receipt {
+                        operation,
+                        sent: *at,
+                        answer: None,
+                    });
                 }
-                Record::Client(_, ClientEvent::Sent(..)) => {}
-                Record::Client(client, event) => match (open.remove(client), event) {
-                    (Some(&Write::Push { qid, item }), ClientEvent::Returned(Ok(_))) => {
-                        *owed.entry((qid, item)).or_default() += 1
+                Record::Client(client, ClientEvent::Returned(result)) => {
+                    if let Some(position) = open.remove(client) {
+                        calls[position].answer = Some((*at, *result));
                     }
-                    (Some(&Write::Pop { qid }), ClientEvent::Returned(result)) => {
-                        unanswered_pops -= 1;
-                        if let Ok(Answer::Item(item)) = *result {
-                            *owed.entry((qid, item)).or_default() -= 1;
-                        }
-                    }
-                    _ => {}
-                },
+                }
                 _ => {}
             }
         }
-        // Such a pop may have taken any item, and so may a load.
-        if unanswered_pops > 0 {
-            return;
-        }
-        self.lost = owed.into_iter().find_map(|((qid, item), count)| {
-            let queue = leader
-                .queues
-                .queues
-                .iter()
-                .find(|queue| queue.qid == qid && queue.items.len() as u64 == queue.size)?;
-            (count > queue.items.iter().filter(|own| **own == item).count() as i64).then_some((item, leader.id))
+        let is_informed = |leader: &&Node| {
+            let last = leader.entry(leader.last_committed());
+            leader.last_committed() == leader.last_index() || last.is_some_and(|entry| entry.term == leader.term())
+        };
+        let leader = cluster.leader().filter(is_informed);
+        self.harm = Harm::find(&calls, &|qid| {
+            let queue = leader?.queues.queues.iter().find(|queue| queue.qid == qid)?;
+            (queue.items.len() as u64 == queue.size).then(|| queue.items.clone())
         });
     }
 
@@ -205,6 +243,19 @@ impl Ending {
     /// Returns a sentence for each difference, the most important first.
     pub fn differences(&self) -> Vec<String> {
         let Ending { real, other } = self;
+        if let Some(harm) = real
+            .harm
+            .filter(|_| other.is_judged && other.violation.is_none() && other.harm.is_none())
+        {
+            return vec![
+                "With the rule, the same moves do no harm.".to_owned(),
+                match harm {
+                    Harm::Lost(item) => format!("Without it, {item} was confirmed and is gone."),
+                    Harm::Twice { item, .. } => format!("Without it, {item} comes twice."),
+                    Harm::Differ => "Without it, two nodes give different answers.".to_owned(),
+                },
+            ];
+        }
         let verdict = match (real.violation, other.violation) {
             (was, Some(now)) if was != Some(now) => Some(format!("The run violates the guarantee “{}”.", now.name())),
             (Some(was), None) if other.is_judged => Some(format!("The guarantee “{}” holds.", was.name())),
@@ -236,10 +287,12 @@ impl Ending {
                 _ => format!("The number of items is {now} instead of {was}."),
             },
         );
-        let lost = other
-            .lost
-            .filter(|_| real.lost.is_none())
-            .map(|(item, leader)| format!("The push of {item} was confirmed, but {leader} leads without it."));
+        let lost = match (real.harm, other.harm, other.leader) {
+            (None | Some(Harm::Twice { .. }), Some(Harm::Lost(item)), Some((leader, _))) => Some(format!(
+                "The push of {item} was confirmed, but {leader} leads without it."
+            )),
+            _ => None,
+        };
         let rivals = other.leader.zip(other.rival).filter(|_| real.rival.is_none());
         let rivals = rivals.map(|((one, _), two)| format!("{one} and {two} both lead, and both can commit."));
         [lost, rivals, verdict, leader, items].into_iter().flatten().collect()
@@ -349,7 +402,7 @@ mod tests {
             rival,
             queues: None,
             violation: None,
-            lost: None,
+            harm: None,
             waiting: None,
             is_judged: false,
         };

@@ -77,6 +77,9 @@ pub(super) const ACTIONS: &[Form] = &[
     ("send OPERATION to NODES", |m, v| {
         simulate(SimulatedFault::SubmitTo(v[1].member(m)?.id, v[0].operation()?))
     }),
+    ("OPERATION beside NODES", |m, v| {
+        simulate(SimulatedFault::Call(v[1].member(m)?.id, None, v[0].operation()?))
+    }),
     ("give up", |_, _| simulate(SimulatedFault::GiveUp)),
     ("lose the answers to clients", |_, _| {
         simulate(SimulatedFault::LostAnswers(true))

@@ -1,12 +1,15 @@
 //! Sentences that are true or false at an instant.
 
 use ftqueue::{Command, Operation};
-use raft_core::{LogIndex, NodeId, Payload, Role, Standing};
+use raft_core::{Duration, LogIndex, NodeId, Payload, Role, Standing};
 
 use super::Form;
 use super::things::calls;
 use crate::moment::{Call, Member, Moment};
 use crate::value::{Value, WhichEntry};
+
+/// An answer counts as just given for this long: more than the moves of a dare take, and less than a message.
+const JUST: Duration = Duration(100);
 
 pub(super) const CONDITIONS: &[Form] = &[
     ("CONDITION or CONDITION", |_, v| truth(v[0].is_true() || v[1].is_true())),
@@ -32,6 +35,7 @@ pub(super) const CONDITIONS: &[Form] = &[
     ("an answered push is lost", |m, _| {
         truth(has_lost(m, |write| write.pushes().is_some())?)
     }),
+    ("the client is harmed", |m, _| truth(m.harm().is_some())),
     ("COUNT KIND STATE", |m, v| {
         truth(v[0].admits_nodes(m, &common(&v[1], &v[2])))
     }),
@@ -46,6 +50,15 @@ pub(super) const CONDITIONS: &[Form] = &[
     ("ENTRY is committed", |m, v| truth(is_committed(m, v[0].entry()?))),
     ("ENTRY is not committed", |m, v| truth(!is_committed(m, v[0].entry()?))),
     ("CALL is answered", |m, v| any_call(m, &v[0], has_succeeded)),
+    ("CALL has just been answered", |m, v| {
+        // A move starts to count events again, but must not make the answer an old one.
+        let is_named = |call: &Call| match &v[0] {
+            Value::Operations(fits) => fits(&call.operation),
+            named => named.operation().as_ref() == Some(&call.operation),
+        };
+        let is_fresh = |call: &Call| matches!(call.ended, Some((at, Some(Ok(_)))) if m.at.since(at) < JUST);
+        truth(m.past.calls.iter().any(|call| is_fresh(call) && is_named(call)))
+    }),
     ("CALL is refused", |m, v| {
         any_call(m, &v[0], |call| matches!(call.ended, Some((_, Some(Err(_))))))
     }),

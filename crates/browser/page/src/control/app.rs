@@ -306,9 +306,9 @@ impl App {
         self.signals.needs.read_untracked().contains(&"lesson")
     }
 
-    /// Reports whether *You* can stand on one side of a cut. In a lesson, calls reach all nodes.
+    /// Reports whether *You* can stand on one side of a cut. In a lesson other than a dare, calls reach all nodes.
     pub(crate) fn can_take_sides(&self) -> bool {
-        !self.shows_lesson()
+        !self.shows_lesson() || self.shows_dare()
     }
 
     /// Unfolds these parts, and folds the others.

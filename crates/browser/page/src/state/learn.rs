@@ -2,6 +2,7 @@
 
 pub mod cues;
 pub mod learning_path;
+pub mod moves;
 pub mod progress;
 pub mod step_form;
 pub mod task_features;

@@ -65,7 +65,8 @@ pub fn of_sentence(sentence: &Sentence) -> Option<String> {
         }
         C::Loses { nodes } => value("leads", nodes.first()?),
         C::RaisedTerm { node, .. } | C::KeptTerm { node, .. } => value("term", node),
-        C::Lags { node, .. } => value("commit index", node),
+        C::Lags { node, .. } | C::Protects { node, .. } => value("commit index", node),
+        C::Prevented { node } => value("leads", node),
         C::Written { leader, index, .. } | C::Lost { leader, index } => value(&format!("entry {index}"), leader),
         C::Drops { node, index } | C::Overwrites { node, index, .. } => {
             value(&format!("overwritten entry {index}"), node)

@@ -5,6 +5,7 @@ mod decision;
 mod future;
 pub(crate) mod side_by_side;
 mod tools;
+pub(crate) mod without_rule;
 
 use leptos::prelude::*;
 use page_protocol::RunId;
@@ -22,7 +23,7 @@ use crate::control::browser;
 use crate::control::what_if::episodes::{Episodes, ask};
 use crate::state::inside::selection::SideTab;
 
-const OFFERS_MAX: usize = 3;
+const OFFERS_MAX: usize = 4;
 
 #[derive(Clone, Copy, Default)]
 struct Offers {
@@ -74,10 +75,7 @@ impl Offers {
             None => Episodes::of_shown_run().await?,
         };
         let position = position.unwrap_or(episodes.shown);
-        let ends = (
-            episodes.with_cause(position).0,
-            Passage::end_of_election(&episodes.all, position),
-        );
+        let ends = episodes.with_consequence(position);
         let Some(passage) = episodes.passage(ends).filter(|_| is_wanted()) else {
             return Ok("");
         };

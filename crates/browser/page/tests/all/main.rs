@@ -5,6 +5,7 @@ mod cards;
 mod citations;
 mod claims;
 mod colours;
+mod dares;
 mod sharing;
 mod situations;
 mod story;

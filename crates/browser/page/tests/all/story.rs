@@ -356,8 +356,8 @@ fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
     let (all, plain) = (Features::default(), Sight::default());
     assert_eq!(
         tour(5, all, plain),
-        "Push CrashLeader Start Crash Crash Crash StartAll Isolate RepairAll Disturb RepairAll Disturb RepairAll \
-         Transfer Wipe Start Pop AddNode AddAnother RemoveLeader Learn"
+        "Push CrashLeader Start Cut RepairAll TakeRule Crash Crash Crash StartAll Disturb RepairAll Disturb RepairAll \
+         Isolate RepairAll PaperRaft Isolate RepairAll Transfer Wipe Start Pop AddNode AddAnother RemoveLeader Learn"
     );
     let in_memory = Sight {
         in_memory: true,
@@ -365,8 +365,8 @@ fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
     };
     assert_eq!(
         tour(5, all, in_memory),
-        "Push CrashLeader Start Isolate RepairAll Disturb RepairAll Disturb RepairAll \
-         Transfer Pop AddNode AddAnother RemoveLeader Learn"
+        "Push CrashLeader Start Cut RepairAll TakeRule Disturb RepairAll Disturb RepairAll \
+         Isolate RepairAll PaperRaft Isolate RepairAll Transfer Pop AddNode AddAnother RemoveLeader Learn"
     );
     assert_eq!(
         tour(
@@ -383,6 +383,33 @@ fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
         tour(nodes, all, plain);
         tour(nodes, Features::NONE, plain);
         tour(nodes, all, in_memory);
+    }
+}
+
+#[test]
+fn a_timer_that_pre_vote_defeats_leads_to_the_papers_raft_and_to_a_split_vote() {
+    for seed in 0..sweep::size(3, 50) {
+        let mut scenario = calm(5, Features::default());
+        scenario.settings.seed = seed;
+        let mut stage = Stage::new(&scenario, Sight::default());
+        stage.run(Duration::from_millis(1_000));
+        let leader = stage.cluster.leader().unwrap().id;
+        stage.act([Act::FireTimer(NodeId(leader.0 % 5 + 1))]);
+        stage.run(Duration::from_millis(1_000));
+        let last = |stage: &Stage| stage.story().episodes().last().unwrap().sentences.clone();
+        assert_eq!(kind(&last(&stage).pop().unwrap().claim), "Prevented", "seed {seed}");
+        for expected in [Suggestion::PaperRaft(raft_core::Feature::PreVote), Suggestion::Tie] {
+            assert_eq!(
+                stage.story().suggestion(&stage.cluster).as_ref(),
+                Some(&expected),
+                "seed {seed}"
+            );
+            follow(&mut stage, &expected);
+        }
+        let told = last(&stage);
+        let is_after_tie = |told: &story::Sentence| matches!(told.claim, story::Claim::Wins { unwon: Some(_), .. });
+        assert!(told.iter().any(is_after_tie), "seed {seed}: {told:#?}");
+        assert_eq!(stage.errors, [""; 0]);
     }
 }
 

@@ -41,6 +41,10 @@ impl Learning {
         else {
             return false;
         };
+        if open.lesson.is_dare() {
+            self.make_move(recording, std::slice::from_ref(action));
+            return true;
+        }
         let (step, played) = open.step();
         let refusal = if !step.task.as_ref().is_some_and(|task| task.allows(action)) {
             "This challenge does not allow that action."
@@ -84,7 +88,11 @@ impl Learning {
 
     /// Builds the attempt again if it has changed, and judges it if it has changed or grown.
     pub(crate) fn judge_challenge(&mut self, recording: &mut Recording) {
-        let Some(open) = self.open.as_ref().filter(|open| open.is_challenge()) else {
+        let Some(open) = self
+            .open
+            .as_ref()
+            .filter(|open| open.is_challenge() && !open.lesson.is_dare())
+        else {
             return;
         };
         if open.judged_until.is_none() {
@@ -137,7 +145,7 @@ impl Learning {
         }
     }
 
-    fn keep_solution(&mut self, recording: &mut Recording, actions: u32, at: Instant) {
+    pub(super) fn keep_solution(&mut self, recording: &mut Recording, actions: u32, at: Instant) {
         let saved = self
             .lesson_run(recording)
             .and_then(|run| saved_run(recording, run, at, Instant(0), Instant::NEVER));
@@ -149,7 +157,7 @@ impl Learning {
 }
 
 /// Returns an action that cuts or repairs a link with the delays of the challenge, not with those of the page's settings.
-fn with_links_of(script: &[(Instant, UserAction)], action: &UserAction) -> UserAction {
+pub(super) fn with_links_of(script: &[(Instant, UserAction)], action: &UserAction) -> UserAction {
     let UserAction::SetLink { from, to, settings } = *action else {
         return action.clone();
     };

@@ -58,6 +58,7 @@ impl Learning {
         let limit = self.open.as_ref().and_then(|open| {
             let excerpt = open.excerpt();
             let (told_until, drawn_until) = match open.judge.as_ref().and_then(|judge| judge.solved_at) {
+                _ if open.lesson.is_dare() => (Instant::NEVER, Instant::NEVER),
                 Some(solved) if open.is_challenge() => {
                     let last = open.bookmark.attempt.last().map_or(solved, |(at, _)| solved.max(*at));
                     (last, last)

@@ -7,7 +7,7 @@ use lessons::Lesson;
 use page_protocol::{LIVE, RunId};
 use raft_core::Instant;
 use story::journal::Author;
-use trace::{InProgress, UserAction};
+use trace::{InProgress, SimulatedFault, UserAction};
 
 use super::Learning;
 use crate::recording::{Recording, cut, empty_start};
@@ -77,7 +77,7 @@ impl Learning {
             .runs
             .entry(start)
             .or_insert_with(|| empty_start(&open.lesson.setup, start));
-        let mut run = scripted_run(start, id, &open.lesson, actions, end);
+        let mut run = scripted_run(start, id, &open.lesson, actions, open.script.len(), end);
         run.notes = recording.runs.remove(&id).map(|old| old.notes).unwrap_or_default();
         open.run = Some(id);
         recording.runs.insert(id, run);
@@ -90,7 +90,15 @@ fn up_to(actions: &[(Instant, UserAction)], last: Instant) -> &[(Instant, UserAc
     &actions[..actions.partition_point(|(at, _)| *at <= last)]
 }
 
-fn scripted_run(start: &Run, id: RunId, lesson: &Lesson, actions: &[(Instant, UserAction)], end: Instant) -> Run {
+/// Returns the run of these actions. The first `scripted` ones are those of the file.
+fn scripted_run(
+    start: &Run,
+    id: RunId,
+    lesson: &Lesson,
+    actions: &[(Instant, UserAction)],
+    scripted: usize,
+    end: Instant,
+) -> Run {
     let mut run = Run::branch(
         start,
         id,
@@ -100,9 +108,12 @@ fn scripted_run(start: &Run, id: RunId, lesson: &Lesson, actions: &[(Instant, Us
         lesson.setup.seed,
     );
     run.name = cut(&lesson.about.title);
-    for (at, action) in actions {
+    for (position, (at, action)) in actions.iter().enumerate() {
+        // In a dare, the learner also is the client of the prepared position.
+        let is_call = matches!(action, UserAction::Simulate(SimulatedFault::Call(..)));
+        let is_own = lesson.is_dare() && (position >= scripted || is_call);
         run.extend(*at);
-        run.act_as(Author::Lesson, action);
+        run.act_as(if is_own { Author::Person } else { Author::Lesson }, action);
     }
     run.extend(end);
     run

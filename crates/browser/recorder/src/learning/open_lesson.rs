@@ -2,9 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use lessons::{Answers, Asked, Judge, Lesson, LessonError, Played, PlayedStep, Simulation, Step, TimedActions};
+use lessons::{Answers, Asked, Judge, Lesson, LessonError, Played, PlayedStep, Simulation, Step, TimedActions, Turn};
 use page_protocol::{Bookmark, LIVE, LessonFile, LessonKind, LessonView, NO_ANSWER, QuestionView, ReplyView, RunId};
 use raft_core::{Duration, Instant};
+
+/// The turns of a learner in a dare.
+#[derive(Clone, Default)]
+pub(crate) struct Turns {
+    pub(crate) all: Vec<Turn>,
+    /// Whether they are those of *Show me*. They then count for nothing.
+    pub(crate) is_solution: bool,
+}
 
 /// An instant counts as right within this distance, or within one part in so many of the time that was offered.
 const NEAR: Duration = Duration::from_millis(8);
@@ -28,6 +36,9 @@ pub(crate) struct OpenLesson {
     pub(crate) judge: Option<Judge>,
     /// The attempt at a challenge before each action of this visit.
     pub(crate) earlier_attempts: Vec<TimedActions>,
+    /// The turns in a dare, and those before each change of this visit.
+    pub(crate) turns: Turns,
+    pub(crate) earlier_turns: Vec<Turns>,
     /// Up to which instant the attempt is judged; `None` if it has changed since.
     pub(crate) judged_until: Option<Instant>,
     /// Whether the learner has added an action since the attempt was judged.
@@ -59,10 +70,15 @@ impl OpenLesson {
         let played = lessons::play(&lesson, &mut stage)?;
         let is_challenge = lesson.about.kind == LessonKind::Challenge;
         let solution = is_challenge.then(|| lessons::model_solution(&lesson, &lesson.steps[0], lesson.setup.seed));
+        let count = |(actions, _): (TimedActions, _)| {
+            if lesson.is_dare() {
+                actions.chunk_by(|one, next| one.0 == next.0).count() as u32
+            } else {
+                lessons::count_actions(&actions)
+            }
+        };
         Ok(OpenLesson {
-            par: solution
-                .transpose()?
-                .map_or(0, |(actions, _)| lessons::count_actions(&actions)),
+            par: solution.transpose()?.map_or(0, count),
             script: stage.actions().to_vec(),
             ..OpenLesson::of_played(file, lesson, played, bookmark)
         })
@@ -82,6 +98,8 @@ impl OpenLesson {
             run: None,
             judge: None,
             earlier_attempts: Vec::new(),
+            turns: Turns::default(),
+            earlier_turns: Vec::new(),
             judged_until: None,
             has_acted: false,
             unseen_goal: None,

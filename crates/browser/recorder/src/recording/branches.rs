@@ -121,31 +121,18 @@ impl Recording {
     /// from the branch.
     fn amend(&mut self, id: RunId, at: Instant, act: &UserAction) -> bool {
         let Some(run) = self.runs.get(&id) else { return false };
-        let (Some(branch), Some((parent, left))) = (&run.branch, run.branched_from) else {
-            return false;
-        };
-        let is_last = branch.acts.last().is_some_and(|(last, _)| *last == at);
+        let last = run.branch.as_ref().and_then(|branch| branch.acts.last());
         let hangs = self
             .runs
             .values()
             .any(|other| other.branched_from.is_some_and(|(parent, _)| parent == id));
-        if !is_last || hangs {
+        if last.is_none_or(|(last, _)| *last != at) || hangs {
             return false;
         }
-        let (frames, in_progress) = (branch.frames.clone(), branch.in_progress.clone());
-        let (seed, end) = (branch.seed, run.end());
-
-        let Some(parent) = self.runs.get(&parent).filter(|parent| parent.first() <= left) else {
+        let Some(mut rebuilt) = self.rebuilt(run, id, at, &UserAction::clone) else {
             return false;
         };
-        let mut rebuilt = Run::branch(parent, id, left, frames, in_progress, seed);
-        if branch.world.settings().lets_nodes_guess() {
-            rebuilt.let_nodes_guess();
-        }
-        for ((at, act), mark) in branch.acts.iter().zip(&branch.marks) {
-            rebuilt.extend(*at);
-            rebuilt.act_with(*mark, act);
-        }
+        let end = run.end();
         rebuilt.extend(at);
         rebuilt.act_as(Author::Person, act);
         rebuilt.extend(end);
@@ -158,6 +145,33 @@ impl Recording {
         }
         self.view.is_stale = true;
         true
+    }
+
+    /// Runs a branch again from its start, with its acts up to an instant as `change` returns them. The result ends with the last of these.
+    pub(crate) fn rebuilt(
+        &self,
+        run: &Run,
+        id: RunId,
+        until: Instant,
+        change: &dyn Fn(&UserAction) -> UserAction,
+    ) -> Option<Run> {
+        let (branch, (parent, left)) = run.branch.as_ref().zip(run.branched_from)?;
+        let parent = self.runs.get(&parent).filter(|parent| parent.first() <= left)?;
+        let (frames, in_progress) = (branch.frames.clone(), branch.in_progress.clone());
+        let mut rebuilt = Run::branch(parent, id, left, frames, in_progress, branch.seed);
+        if branch.world.settings().lets_nodes_guess() {
+            rebuilt.let_nodes_guess();
+        }
+        for ((at, act), mark) in branch
+            .acts
+            .iter()
+            .zip(&branch.marks)
+            .filter(|((at, _), _)| *at <= until)
+        {
+            rebuilt.extend(*at);
+            rebuilt.act_with(*mark, &change(act));
+        }
+        Some(rebuilt)
     }
 
     /// Starts a new branch at an instant of a run.

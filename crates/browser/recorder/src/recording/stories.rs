@@ -104,7 +104,10 @@ impl Recording {
         let acts = run.branch.as_ref().map_or(&[][..], |branch| &branch.acts);
         // A person who acts after a violation wants to see what follows.
         let is_last = |at: &Instant| acts.last().is_none_or(|(acted, _)| at > acted) && *at <= run.end();
-        let violation = run.first_violation().map(|violation| violation.at).filter(is_last);
+        // The link to a dare goes on to the harm, as its sender has seen it.
+        let is_dare = run.linked.is_some() && run.has_acts_of(Author::Lesson) && run.has_acts_of(Author::Person);
+        let violation = run.first_violation().map(|violation| violation.at);
+        let violation = violation.filter(|at| is_last(at) && !is_dare);
         let is_live = |run: &Run| (self.lineage(self.live(), Instant::NEVER)).any(|(live, _)| live.id == run.id);
         let is_shared = self.lineage(run, run.end()).any(|(run, _)| is_live(run));
         let limit = self.stories.limit.filter(|limit| limit.run == run.id);

@@ -99,6 +99,11 @@ impl Run {
         }
     }
 
+    /// Reports whether it is a branch in which this author has acted.
+    pub(crate) fn has_acts_of(&self, author: Author) -> bool {
+        (self.branch.iter().flat_map(|branch| &branch.marks)).any(|mark| mark.author == author)
+    }
+
     /// Returns a number that none of its actions has.
     pub(super) fn next_action(&self) -> ActionId {
         let written = self

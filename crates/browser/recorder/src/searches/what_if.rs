@@ -4,11 +4,12 @@
 //! passage and the change alone, so nothing is stored until a person goes on in it.
 
 mod changes;
+mod same_moves;
 
 use node::protocol::MessageSummary;
 use raft_core::{Duration, Instant, NodeId};
-use story::journal::just_before;
-use story::requests::{Offer, Pair, Passage};
+use story::journal::{Author, just_before};
+use story::requests::{Offer, Pair, Passage, Still};
 use story::what_if::{Change, Ending, Hindrance, Kind, Outcome};
 use story::{Claim, Sentence};
 
@@ -52,6 +53,10 @@ impl<'a> WhatIfs<'a> {
             tried += 1;
             let differs = !ending.differences().is_empty()
                 && match change {
+                    Change::Tie(..) => {
+                        let is_after_tie = |told: &Sentence| matches!(told.claim, Claim::Wins { unwon: Some(_), .. });
+                        self.story(&branch).0.iter().any(is_after_tie)
+                    }
                     Change::First(node, _) => leads(&ending.other, node) && !leads(&ending.real, node),
                     // The simulator's own timing, or merely more time, must not pass for the effect of the change.
                     _ => {
@@ -95,6 +100,9 @@ impl<'a> WhatIfs<'a> {
 
     /// Runs the what-if with a change.
     pub(crate) fn branch(&self, change: Change) -> Result<Run, String> {
+        if let Change::With(rule) = change {
+            return Ok(self.with_rule(rule).ok_or(GONE)?);
+        }
         let (at, acts) = self.actions_of(change).ok_or(GONE)?;
         let mut branch = self.begin(at);
         if !changes::can_act(&branch, &acts) {
@@ -106,16 +114,11 @@ impl<'a> WhatIfs<'a> {
 
     /// Returns the passage beside a what-if.
     pub(crate) fn pair(&self, branch: &Run, change: Change) -> Pair {
+        if let Change::With(rule) = change {
+            return self.pair_with_rule(branch, rule);
+        }
         let still = |run: &Run, at: Instant| self.recording.still(run, at);
-        let track = |run: &Run, all: &[Sentence]| {
-            let frame = |(told, next): (&Sentence, usize)| {
-                (
-                    Some(told.claim.clone()),
-                    still(run, self.best_instant(run, told, all.get(next))),
-                )
-            };
-            Vec::from_iter(all.iter().zip(1..).map(frame))
-        };
+        let track = |run: &Run, all: &[Sentence]| self.track(run, all);
         let (sentences, end) = self.story(branch);
         let mut other = track(branch, &sentences);
         if change.sentence().is_some() {
@@ -137,7 +140,17 @@ impl<'a> WhatIfs<'a> {
             tracks: [real, other],
             ends: [real_end, still(branch, end)],
             ending: self.ending(branch),
+            stop: None,
         }
+    }
+
+    /// Returns sentences of a run, each with the instant that shows it.
+    fn track(&self, run: &Run, all: &[Sentence]) -> Vec<(Option<Claim>, Still)> {
+        let frame = |(told, next): (&Sentence, usize)| {
+            let at = self.best_instant(run, told, all.get(next));
+            (Some(told.claim.clone()), self.recording.still(run, at))
+        };
+        all.iter().zip(1..).map(frame).collect()
     }
 
     /// Returns the instant that shows a sentence best. A candidate sends its requests only after its flush.
@@ -173,6 +186,11 @@ impl<'a> WhatIfs<'a> {
                 None => branch.act(&act),
             }
         }
+        self.run_to_its_end(branch)
+    }
+
+    /// Runs a branch until its story has ended.
+    fn run_to_its_end(&self, mut branch: Run) -> Run {
         let round = Duration(self.timing().election_max.0 * ROUND_TIMEOUTS);
         for _ in 0..ROUNDS_MAX {
             branch.extend(branch.end().max(self.passage.until) + round);
@@ -183,8 +201,18 @@ impl<'a> WhatIfs<'a> {
         branch
     }
 
+    /// Returns the instant from which a what-if has a story of its own. One that repeats the whole branch of the passage is equal to it
+    /// before the passage.
+    fn fork(&self, branch: &Run) -> Instant {
+        if branch.branched_from == self.run.branched_from {
+            just_before(self.passage.from)
+        } else {
+            branch.left()
+        }
+    }
+
     fn narrate(&self, branch: &Run, until: Instant) -> story::Teller {
-        let from = just_before(self.passage.from).min(branch.left());
+        let from = just_before(self.passage.from).min(self.fork(branch));
         self.recording.narrate(branch, from, until, &self.passage.recall)
     }
 
@@ -205,12 +233,12 @@ impl<'a> WhatIfs<'a> {
             .passage
             .sentences
             .iter()
-            .filter(|told| told.at < branch.left())
+            .filter(|told| told.at < self.fork(branch))
             .cloned();
         let own = episodes
             .into_iter()
             .flat_map(|episode| episode.sentences)
-            .filter(|told| told.at >= branch.left());
+            .filter(|told| told.at >= self.fork(branch));
         let violation = violated.zip(violation_of(branch)).map(|(at, claim)| Sentence {
             at,
             term: self.recording.still(branch, at).cluster().term(),
@@ -248,7 +276,14 @@ impl<'a> WhatIfs<'a> {
             open.into_iter().next().map(|call| call.operation),
         );
         let journal = self.recording.journal(run, None, at);
-        outcome.find_lost_item(&cluster, &journal.between(just_before(self.passage.from), at));
+        // A simulated run from empty disks has all its calls in the journal. Another one may have items from before the passage.
+        let is_whole = self.run.has_acts_of(Author::Lesson);
+        let from = if is_whole {
+            Instant(0)
+        } else {
+            just_before(self.passage.from)
+        };
+        outcome.find_harm(&cluster, &journal.between(from, at));
         outcome
     }
 }

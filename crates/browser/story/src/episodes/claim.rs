@@ -144,6 +144,12 @@ pub enum Claim {
         index: LogIndex,
         write: Write,
     },
+    /// The node ignores an append of the leader, because it knows that another entry is committed at `index`. This takes a rule that is off.
+    Protects {
+        node: NodeId,
+        leader: NodeId,
+        index: LogIndex,
+    },
     /// The node installs a snapshot that ends at `index`.
     GetsSnapshot { node: NodeId, index: LogIndex },
     /// These nodes lacked committed entries, and now have the log up to `index`. The first one lacked `missed` of them.
@@ -233,6 +239,8 @@ pub enum Claim {
     GoesOn { leader: NodeId, count: usize, all: usize },
     /// The leader has led this term since before the episode.
     Undisturbed { leader: NodeId, term: Term },
+    /// A person has fired the timer of the node. It has asked for pre-votes, and the leader has stayed.
+    Prevented { node: NodeId },
     /// In this episode, the term of the node has deposed `old`. Now `leader` leads.
     Disturbed { node: NodeId, old: NodeId, leader: NodeId },
     /// The leader has every write that was ever committed. These nodes have a queue of `size` items that begins with
@@ -280,12 +288,16 @@ pub enum Claim {
 }
 
 impl Claim {
-    /// Reports whether it tells of a failed candidacy, of dropped entries or of an answer. These never give way when room is short.
+    /// Reports whether it tells of a failed candidacy, of dropped or protected entries or of an answer. These never give way when room is short.
     pub(crate) fn is_surprise(&self) -> bool {
         self.dropped_entry().is_some()
             || matches!(
                 self,
-                Claim::Competes { .. } | Claim::Refuses { .. } | Claim::Loses { .. } | Claim::Answered { .. }
+                Claim::Competes { .. }
+                    | Claim::Refuses { .. }
+                    | Claim::Loses { .. }
+                    | Claim::Protects { .. }
+                    | Claim::Answered { .. }
             )
     }
 
@@ -335,6 +347,8 @@ impl Claim {
             | C::LogEnds { node, .. }
             | C::Drops { node, .. }
             | C::Overwrites { node, .. }
+            | C::Protects { node, .. }
+            | C::Prevented { node }
             | C::LeaderSplitOff { leader: node, .. }
             | C::CannotCommit { leader: node, .. }
             | C::Redirects { node, .. }

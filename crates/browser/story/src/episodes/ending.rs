@@ -260,6 +260,9 @@ impl<'a> Telling<'a> {
                 leader: leader.id,
             };
         }
+        if let Some(claim) = self.prevented_election() {
+            return claim;
+        }
         let is_about_settings = !self.scene.gesture.settings.is_empty();
         let stretched = stretched(leader, self.round_trip_ms(), &self.timing)
             .filter(|_| is_about_settings || self.needs_election());
@@ -278,6 +281,21 @@ impl<'a> Telling<'a> {
             self.tell(Rank::Detail, goes_on);
         }
         kept
+    }
+
+    /// Returns the statement that pre-vote has defeated a timer that was fired by hand.
+    fn prevented_election(&self) -> Option<Claim> {
+        let is_defeated = matches!(self.scene.gesture.first, Act::FireTimer(_)) && !self.needs_election();
+        let mut sentences = self.episode.sentences.iter().filter(|_| is_defeated);
+        sentences.find_map(|told| match told.claim {
+            Claim::TimesOut {
+                node,
+                term: None,
+                is_unheard: false,
+                ..
+            } => Some(Claim::Prevented { node }),
+            _ => None,
+        })
     }
 
     /// Returns the sentence that a steady leader works.

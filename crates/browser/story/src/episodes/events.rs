@@ -3,8 +3,8 @@
 use ftqueue::Operation;
 use node::protocol::AdminRequest;
 use raft_core::{
-    AppendRefusal, Configuration, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role,
-    Standing, Term, VoteRefusal,
+    AppendRefusal, Configuration, Event, FollowReason, IgnoreReason, Instant, LeadershipEvent, MembershipEvent, NodeId,
+    Role, Standing, Term, VoteRefusal,
 };
 
 use super::claim::{Claim, Objection};
@@ -290,6 +290,14 @@ impl Telling<'_> {
                 }
                 return;
             }
+            Event::Ignored {
+                from: leader,
+                reason: IgnoreReason::ContradictsCommitted { index },
+            } => Claim::Protects {
+                node: id,
+                leader,
+                index,
+            },
             Event::SnapshotInstalled {
                 last_included_index: index,
                 ..

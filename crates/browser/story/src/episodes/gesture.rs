@@ -64,6 +64,11 @@ impl Gesture {
         }
     }
 
+    /// Reports whether it cuts a link that was whole.
+    pub(super) fn cuts_links(&self) -> bool {
+        !self.cuts.is_empty()
+    }
+
     /// Reports whether the others no longer hear from a node because of this gesture.
     pub(super) fn silences(&self, id: NodeId) -> bool {
         let stops = matches!(self.first, Act::Crash(_) | Act::Wipe(_) | Act::SetPaused(_, true));

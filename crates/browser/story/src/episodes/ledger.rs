@@ -115,6 +115,11 @@ impl Ledger {
         };
     }
 
+    /// Reports whether a committed write may be lost.
+    pub(super) fn is_doubtful(&self) -> bool {
+        self.doubtful_since.is_some()
+    }
+
     /// Notes that a write may be lost. No later check finds a leader whole.
     pub(super) fn doubt(&mut self, now: Instant) {
         self.doubtful_since.get_or_insert(now);

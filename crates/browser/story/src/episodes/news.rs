@@ -1,7 +1,7 @@
 //! Collects the events of nodes between two updates of the story.
 
 use node::protocol::{MessageSummary, NodeEvent};
-use raft_core::{AppendRefusal, Duration, Event, FollowReason, Instant, LogIndex, NodeId, Term, Timing};
+use raft_core::{AppendRefusal, Duration, Event, FollowReason, IgnoreReason, Instant, LogIndex, NodeId, Term, Timing};
 
 /// The most events of each kind that are kept. Further ones go untold.
 const EVENTS_MAX: usize = 1024;
@@ -84,6 +84,10 @@ impl News {
             | Event::VoteRefused { .. }
             | Event::AppendRefused {
                 reason: AppendRefusal::Gap { .. },
+                ..
+            }
+            | Event::Ignored {
+                reason: IgnoreReason::ContradictsCommitted { .. },
                 ..
             }
             | Event::SnapshotInstalled { .. }

@@ -2,7 +2,7 @@
 
 use ftqueue::{Operation, Write};
 use node::protocol::{AdminRequest, MessageId, WORKERS_MAX};
-use raft_core::{NodeId, Standing};
+use raft_core::{Feature, Features, NodeId, Standing};
 
 use super::gesture::Gesture;
 use super::scene::{cut_links, keeps_log};
@@ -31,6 +31,14 @@ pub enum Suggestion {
     Start(NodeId),
     /// Start all members that are down.
     StartAll,
+    /// Cut the leader and a minority off.
+    Cut,
+    /// Open a dare: a simulated cluster without one rule.
+    TakeRule,
+    /// Switch off the extensions that the paper's Raft lacks, because this one has defeated the person.
+    PaperRaft(Feature),
+    /// Fire the timers of all followers at once.
+    Tie,
     /// Cut all links of this node, which leads.
     Isolate(NodeId),
     /// Switch pre-vote on or off, and cut all links of this follower.
@@ -75,6 +83,10 @@ impl Suggestion {
             Suggestion::Crash(id) => format!("Crash {id}"),
             Suggestion::Start(id) => format!("Start {id}"),
             Suggestion::StartAll => "Start all".to_owned(),
+            Suggestion::Cut => "Cut the network".to_owned(),
+            Suggestion::TakeRule => "Take one rule away".to_owned(),
+            Suggestion::PaperRaft(_) => "Use the paper’s Raft".to_owned(),
+            Suggestion::Tie => "Fire all timers at once".to_owned(),
             Suggestion::Isolate(_) => "Cut off the leader".to_owned(),
             Suggestion::Disturb { pre_vote: false, .. } => "Try without pre-vote".to_owned(),
             Suggestion::Disturb { pre_vote: true, .. } => "Try with pre-vote".to_owned(),
@@ -102,6 +114,11 @@ impl Suggestion {
             Suggestion::Crash(_) => "How many nodes can fail before the cluster stops?",
             Suggestion::Start(_) => "Does it find its way back?",
             Suggestion::StartAll => "Is everything still there?",
+            Suggestion::Cut => "Can a cut break it?",
+            Suggestion::TakeRule => "Raft has held. Can you break it without one of its rules?",
+            Suggestion::PaperRaft(Feature::CheckQuorum) => "An extension, check-quorum, made the old leader stop.",
+            Suggestion::PaperRaft(_) => "This cluster has extensions, such as pre-vote.",
+            Suggestion::Tie => "Can the votes split?",
             Suggestion::Isolate(_) => "Can there be two leaders at once?",
             Suggestion::Disturb { pre_vote: false, .. } => "What does pre-vote prevent?",
             Suggestion::Disturb { pre_vote: true, .. } => "Does pre-vote prevent that?",
@@ -123,16 +140,36 @@ impl Suggestion {
     }
 }
 
+/// Returns the extensions of [`Suggestion::PaperRaft`]. Those for members and lost disks stay, because a cluster may depend on them.
+pub fn as_in_paper(features: Features) -> Features {
+    Features {
+        change_members: features.change_members,
+        rejoin_as_learner: features.rejoin_as_learner,
+        ..Features::NONE
+    }
+}
+
 /// A step of the tour.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
     Push,
     /// Many items are pushed right after the crash of a follower.
     Miss,
+    /// Any node is crashed.
+    Crash,
     CrashLeader,
     Start,
+    /// Any link is cut.
+    Cut,
+    Dare,
     LoseMajority,
     Isolate,
+    /// The leader is cut off while check-quorum is off.
+    KeepOldLeader,
+    /// One timer is fired.
+    Fire,
+    /// Several timers are fired at once.
+    Tie,
     /// A follower is cut off while pre-vote is off.
     Disturb,
     /// A follower is cut off while pre-vote is on.
@@ -147,9 +184,11 @@ enum Step {
 /// The steps that a person has taken, in any order.
 #[derive(Debug, Default)]
 pub(super) struct Tried {
-    all: u16,
+    all: u32,
     /// The last one. What continues it comes before the rest of the tour.
     last: Option<Step>,
+    /// Whether a leader has stepped down for lack of a majority since that step.
+    has_resigned: bool,
     /// How many pushes have followed the crash of a follower, if no other gesture has.
     missed: Option<usize>,
     /// The nodes beside which a person has called since the links last changed.
@@ -162,6 +201,8 @@ impl Tried {
         if let Act::Link { .. } = gesture.first {
             self.called_beside.clear();
         }
+        self.all |= u32::from(matches!(gesture.first, Act::Crash(_))) << Step::Crash as u32;
+        self.all |= u32::from(gesture.cuts_links()) << Step::Cut as u32;
         let crashes_follower = matches!(gesture.first, Act::Crash(id) if leader.is_some_and(|leader| leader != id));
         let missed = std::mem::replace(&mut self.missed, crashes_follower.then_some(0));
         let step = match &gesture.first {
@@ -169,9 +210,15 @@ impl Tried {
             Act::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
             Act::Crash(_) if leader.is_some_and(|leader| gesture.nodes.contains(&leader)) => Step::CrashLeader,
             Act::Start(_) if self.has(Step::CrashLeader) => Step::Start,
-            Act::Link { .. } if leader.is_some() && gesture.isolated == leader => Step::Isolate,
+            Act::Link { .. } if leader.is_some() && gesture.isolated == leader => {
+                self.all |= u32::from(!cluster.options.features.check_quorum) << Step::KeepOldLeader as u32;
+                Step::Isolate
+            }
             Act::Link { .. } if gesture.isolated.is_some() && cluster.options.features.pre_vote => Step::KeepPeace,
             Act::Link { .. } if gesture.isolated.is_some() => Step::Disturb,
+            Act::Link { .. } if gesture.cuts_links() => Step::Cut,
+            Act::FireTimer(_) if gesture.nodes.len() > 1 && !cluster.options.features.pre_vote => Step::Tie,
+            Act::FireTimer(_) if gesture.settings.is_empty() => Step::Fire,
             Act::Wipe(_) => Step::Wipe,
             Act::Admin(AdminRequest::TransferLeadership(_)) => Step::Transfer,
             Act::Admin(request) => match goals(request) {
@@ -180,17 +227,27 @@ impl Tried {
             },
             _ => return,
         };
-        self.all |= 1 << step as u16;
+        self.all |= 1 << step as u32;
         if step == Step::Push {
             self.missed = missed.map(|count| count + 1);
         }
-        self.all |= u16::from(self.missed >= Some(MANY - 1)) << Step::Miss as u16;
-        self.last = Some(step);
+        self.all |= u32::from(self.missed >= Some(MANY - 1)) << Step::Miss as u32;
+        (self.last, self.has_resigned) = (Some(step), false);
+    }
+
+    /// Notes that a person has opened a dare.
+    pub(super) fn note_dare(&mut self) {
+        self.all |= 1 << Step::Dare as u32;
+    }
+
+    /// Notes that a leader has stepped down because no majority answers.
+    pub(super) fn note_resignation(&mut self) {
+        self.has_resigned = true;
     }
 
     /// Notes that an episode has ended without a majority.
     pub(super) fn note_lost_majority(&mut self) {
-        self.all |= 1 << Step::LoseMajority as u16;
+        self.all |= 1 << Step::LoseMajority as u32;
     }
 
     /// Reports whether an episode has ended without a majority.
@@ -199,7 +256,7 @@ impl Tried {
     }
 
     fn has(&self, step: Step) -> bool {
-        self.all & (1 << step as u16) != 0
+        self.all & (1 << step as u32) != 0
     }
 
     /// Returns what is left to try at a cut with two sides, for a person beside this node: a push on each side.
@@ -217,8 +274,9 @@ impl Tried {
         shortage(cluster).is_none().then_some(Suggestion::ChangeSides)
     }
 
-    /// Returns what mends the cluster, or else the first step that is open and harmless.
-    pub(super) fn next(&self, cluster: &Cluster) -> Option<Suggestion> {
+    /// Returns what mends the cluster, or else the first step that is open and harmless. `has_held` says that all rules are on and
+    /// nothing is lost.
+    pub(super) fn next(&self, cluster: &Cluster, has_held: bool) -> Option<Suggestion> {
         if cluster.nodes().any(is_starting) {
             return None;
         }
@@ -237,7 +295,20 @@ impl Tried {
         let has_disks = cluster.members_only().filter(|node| node.is_up()).all(keeps_log);
         // Server processes may serve others, so they keep their majority, their members and their data.
         let is_toy = !cluster.are_processes();
-        let may_stop = is_toy && has_disks && self.has(Step::Start) && !self.has(Step::LoseMajority);
+        let features = cluster.options.features;
+        if let Some(next) = leader.filter(|_| is_toy).and_then(|_| self.against_extensions(cluster)) {
+            return Some(next);
+        }
+        let has_tried_all = [Step::Push, Step::Crash, Step::Cut]
+            .into_iter()
+            .all(|step| self.has(step));
+        if has_tried_all && has_held && leader.is_some() && !self.has(Step::Dare) {
+            return Some(Suggestion::TakeRule);
+        }
+        // With two voters, a cut leaves no side that could go on.
+        let can_cut = is_toy && cluster.configuration().voters().count() > 2;
+        let is_past_cut = self.has(Step::Cut) || !can_cut;
+        let may_stop = is_toy && has_disks && self.has(Step::Start) && is_past_cut && !self.has(Step::LoseMajority);
         if let Some(id) = follower.filter(|_| may_stop) {
             return Some(Suggestion::Crash(id));
         }
@@ -254,7 +325,7 @@ impl Tried {
             _ => {}
         }
 
-        let (leader, features) = (leader?, cluster.options.features);
+        let leader = leader?;
         let spare = cluster.tally(&|node| works(node) && !node.is_rejoining());
         let can_spare = spare.count > spare.needed;
         let can_forget = can_spare && features.rejoin_as_learner;
@@ -270,6 +341,9 @@ impl Tried {
         let continuation = match self.last {
             Some(Step::Disturb | Step::KeepPeace) if !features.pre_vote => disturb(true),
             Some(Step::KeepPeace) if !self.has(Step::Disturb) => disturb(false),
+            Some(Step::Isolate) if is_toy && can_spare && !features.check_quorum && !self.has(Step::KeepOldLeader) => {
+                Some(Suggestion::Isolate(leader.id))
+            }
             Some(Step::Add) if can_add && spare.all.is_multiple_of(2) => Some(Suggestion::AddAnother(spare.all)),
             Some(Step::Add) if !self.has(Step::Remove) => remove.clone(),
             _ => None,
@@ -280,11 +354,12 @@ impl Tried {
                 Step::CrashLeader,
                 can_crash.then_some(Suggestion::CrashLeader(leader.id)),
             ),
+            (Step::Cut, (can_cut && can_spare).then_some(Suggestion::Cut)),
+            (Step::Disturb, disturb(false).filter(|_| features.pre_vote)),
             (
                 Step::Isolate,
                 (is_toy && can_spare).then_some(Suggestion::Isolate(leader.id)),
             ),
-            (Step::Disturb, disturb(false).filter(|_| features.pre_vote)),
             (Step::Transfer, follower.map(Suggestion::Transfer)),
             (
                 Step::Wipe,
@@ -300,5 +375,18 @@ impl Tried {
             .into_iter()
             .find_map(|(step, suggestion)| suggestion.filter(|_| !self.has(step)));
         Some(continuation.or(open).unwrap_or(Suggestion::Learn))
+    }
+
+    /// Returns the way to the paper's Raft if an extension is in the way of the last step, and then what that step was meant for.
+    fn against_extensions(&self, cluster: &Cluster) -> Option<Suggestion> {
+        let features = cluster.options.features;
+        match self.last? {
+            Step::Fire if features.pre_vote => Some(Suggestion::PaperRaft(Feature::PreVote)),
+            Step::Fire if !self.has(Step::Tie) && cluster.configuration().voters().count() > 2 => Some(Suggestion::Tie),
+            Step::Isolate if features.check_quorum && self.has_resigned && self.has(Step::Dare) => {
+                Some(Suggestion::PaperRaft(Feature::CheckQuorum))
+            }
+            _ => None,
+        }
     }
 }

@@ -146,6 +146,9 @@ fn text(claim: &Claim) -> String {
             let what = subject(write);
             format!("{node} overwrites {what}, because the leader has other entries there.")
         }
+        C::Protects { node, leader, .. } => {
+            format!("{node} ignores {leader}: it knows that its own entry is committed.")
+        }
         C::GetsSnapshot { node, .. } => format!("{node} is so far behind that it gets a snapshot."),
         C::CaughtUp {
             nodes, missed, pushes, ..
@@ -300,6 +303,9 @@ fn text(claim: &Claim) -> String {
         }
         C::GoesOn { leader, count, all } => format!("{leader} leads: {count} of {all} nodes are a majority."),
         C::Undisturbed { leader, .. } => format!("The cluster was not disturbed: {leader} still leads."),
+        C::Prevented { node } => {
+            format!("Pre-vote has stopped {node}. The paper’s Raft has no pre-vote, and would hold an election.")
+        }
         C::Disturbed { node, leader, .. } => {
             format!("{node} has forced an election with its high term. Now {leader} leads.")
         }

@@ -69,10 +69,12 @@ impl App {
                     Some(id) => UserAction::Simulate(SimulatedFault::Call(id, label, operation)),
                     None => UserAction::Submit(operation),
                 });
-                finish(ResultOutcome::immediate(
-                    true,
-                    "sent in a branch; the timeline shows the result".to_owned(),
-                ));
+                let note = if self.shows_dare() {
+                    "sent; the story tells the answer"
+                } else {
+                    "sent in a branch; the timeline shows the result"
+                };
+                finish(ResultOutcome::immediate(true, note.to_owned()));
             }
             Ok(operation) => {
                 let told = (is_person || self.admits_script_call()).then(|| ToldCall {

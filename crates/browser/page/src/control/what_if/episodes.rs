@@ -57,6 +57,14 @@ impl Episodes {
         (position.saturating_sub(is_consequence.into()), position)
     }
 
+    /// Like [`Episodes::with_cause`], and up to the end of the election that the episode causes.
+    pub(crate) fn with_consequence(&self, position: usize) -> (usize, usize) {
+        (
+            self.with_cause(position).0,
+            Passage::end_of_election(&self.all, position),
+        )
+    }
+
     /// Returns the episodes between two positions.
     pub(crate) fn passage(&self, ends: (usize, usize)) -> Option<Passage> {
         Passage::of(self.run, &self.all, ends, self.end)

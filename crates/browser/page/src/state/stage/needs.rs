@@ -18,17 +18,20 @@ pub fn needs(shown: &Cluster, lesson: Option<&LessonView>, has_other_rules: bool
     let score = lesson.and_then(|view| view.task.as_ref()?.score.as_ref());
     let allows = |action: ActionKind| score.is_some_and(|score| score.allowed.contains(&action));
     let is_free = lesson.is_none();
+    // A dare has the ordinary stage, with its button Cut.
+    let is_dare = in_lesson(&|view| view.dare().is_some());
     let has_cuts = shown.nodes().any(|node| !node.cut.is_empty());
     let mut statuses = shown.nodes().filter_map(|node| node.status.as_ref());
     let has_changed_members = statuses.any(|status| status.configuration_index > LogIndex::ZERO);
     let is_asking = in_lesson(&|view| view.open_question().is_some());
     let parts = [
         ("lesson", !is_free),
+        ("dare", is_dare),
         ("acts", acts),
         ("answer", is_asking),
         (
             "cuts",
-            (is_free && has_cuts) || (acts && !is_challenge) || allows(ActionKind::Links),
+            (is_free && has_cuts) || (acts && !is_challenge) || (allows(ActionKind::Links) && !is_dare),
         ),
         (
             "members",

@@ -11,6 +11,7 @@ mod lessons;
 mod other_runs;
 mod playhead;
 mod replay;
+mod routine;
 mod sentences;
 mod surroundings;
 
@@ -83,6 +84,8 @@ struct SlowMotion {
     is_held: bool,
     /// Whether time stops again at the next sentence.
     stops_at_sentence: bool,
+    /// Whether it may hurry through an episode that the person knows.
+    may_hurry: bool,
 }
 
 /// What the controls of slow motion show.
@@ -176,6 +179,7 @@ impl<'a, S: Surroundings> Player<'a, S> {
             reader: Reader::new(beginning.unwrap_or(Place { episode: 0, told: 0 })),
             is_held: false,
             stops_at_sentence: false,
+            may_hurry: self.page.tempo() == Tempo::Reading && !self.page.prefers_reduced_motion(),
         }));
         self.page.show_controls();
         self.follow_story();

@@ -16,6 +16,18 @@ pub enum Shown {
     More(u64),
 }
 
+/// The items that *Push* offers, one after the other.
+const OFFERED: [i64; 12] = [42, 7, 19, 5, 23, 88, 3, 61, 14, 36, 9, 70];
+
+/// Returns the item that *Push* offers when it has passed so many, and how many it has passed after that push. It skips the items of the
+/// shown queue, as after a reload or in a link, unless that has all of them.
+pub fn offer(passed: usize, queue: Option<&QueueSummary>) -> (i64, usize) {
+    let item = |position: usize| OFFERED[position % OFFERED.len()];
+    let is_new = |position: &usize| queue.is_none_or(|queue| !queue.items.contains(&item(*position)));
+    let position = (passed..passed + OFFERED.len()).find(is_new).unwrap_or(passed);
+    (item(position), position + 1)
+}
+
 /// Returns the queues of the cluster.
 pub fn queues(cluster: &Cluster) -> &[QueueSummary] {
     queue_source(cluster).map_or(&[], |node| &node.queues.queues)

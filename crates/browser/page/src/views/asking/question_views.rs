@@ -16,6 +16,10 @@ pub(crate) struct QuestionViews {
     pub(crate) open_logs: fn(),
     pub(crate) open_picture: fn(),
     pub(crate) copy_link: fn(),
+    /// Plays the moves of the won dare beside the same moves with its rule.
+    pub(crate) compare_dare: fn(),
+    /// Copies the link to that comparison.
+    pub(crate) copy_dare_link: fn(),
     /// The button that opens a run without a rule. It gets the id of the rule's title, and what to do when the run is shown.
     pub(crate) what_breaks: fn(Rule, String, fn()) -> AnyView,
     pub(crate) cancel_what_breaks: fn(),

@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 use node::protocol::QueueSummary;
-use page_protocol::LessonView;
+use page_protocol::{DareView, Harm, LessonView};
 use raft_core::{Instant, NodeId};
 use story::client_talks::Talk;
 use story::cluster::Cluster;
@@ -38,6 +38,8 @@ pub(crate) struct Slide {
     pub(crate) lit: Option<NodeId>,
     /// Whether it is the end, which has no messages and timers.
     pub(crate) is_calm: bool,
+    /// The harm with which this side has ended.
+    pub(crate) harm: Option<Harm>,
 }
 
 /// What a stage shows now.
@@ -192,6 +194,19 @@ impl Screen<'_> {
             Origin::Slide(slide) => slide.still.viewpoint.queue,
         };
         shown_queue(self.cluster, wanted, load::LABEL)
+    }
+
+    /// Returns the position of a dare, if this is the instant at which its time waits.
+    pub(crate) fn dare(&self) -> Option<DareView> {
+        self.page()?.dare_at_stop()
+    }
+
+    /// Returns the harm that has won a dare, at its end.
+    pub(crate) fn harm(&self) -> Option<Harm> {
+        match self.origin {
+            Origin::Page(_) => self.dare()?.harm,
+            Origin::Slide(slide) => slide.harm,
+        }
     }
 
     /// Calls `look` with the lesson on this stage, if there is one.

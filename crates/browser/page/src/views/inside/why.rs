@@ -14,6 +14,7 @@ use crate::views::asking::{self, questions};
 use crate::views::common::canvas;
 use crate::views::common::widgets::{self, act, clock, flag, text};
 use crate::views::rules::exhaustive::show_what_breaks;
+use crate::views::what_if::without_rule;
 
 /// The panel. While it is open, it takes the place of the story, or of the tab on the right.
 #[component]
@@ -73,6 +74,7 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
     let content = view! {
         <p class="answer-refusal" role="status">{text(move |_| questions.refusal.get())}</p>
         {rules}
+        {move || switch().map(|rule| view! { <p class="answer-without">{without_rule::button(rule)}</p> })}
         {move || message().map(|flight| view! { <p class="answer-message">"The message: "{asking::message_button(flight)}</p> })}
         <h4 hidden=flag(move |_| questions.rules.read().is_empty() || questions.answer.read().is_none())>"The causes"</h4>
         {move || questions.answer.get().map(body)}

@@ -13,9 +13,9 @@ use crate::views::learn::editor::LessonEditor;
 use crate::views::rules::exhaustive::{self, HowFound};
 use crate::views::share::episode_link::{self, LinkDialog};
 use crate::views::share::picture::{self, PictureDialog};
-use crate::views::what_if::WhatIfPanel;
 use crate::views::what_if::alterations::{AlterDialog, AlteredNotice};
 use crate::views::what_if::side_by_side::SideBySide;
+use crate::views::what_if::{WhatIfPanel, without_rule};
 
 /// Mounts the views, and lets the other views use them.
 pub(crate) fn mount() {
@@ -40,6 +40,8 @@ pub(crate) fn mount() {
         open_logs: given_logs::open,
         open_picture: picture::open,
         copy_link: episode_link::open,
+        compare_dare: without_rule::compare_dare,
+        copy_dare_link: without_rule::copy_dare_link,
         what_breaks: exhaustive::show_what_breaks,
         cancel_what_breaks: broken_runs::cancel,
         editor: || view! { <LessonEditor /> }.into_any(),

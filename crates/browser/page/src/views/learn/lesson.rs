@@ -1,5 +1,6 @@
 //! The panel of the open lesson. It takes the place of the list of sentences.
 
+mod dare;
 mod double_click;
 mod hall;
 mod lights;
@@ -14,6 +15,7 @@ use page_protocol::{
 use raft_core::Rules;
 use web_sys::MouseEvent;
 
+use self::dare::DareFoot;
 use self::hall::HallButton;
 use super::gallery;
 use crate::control::app::app;
@@ -42,8 +44,8 @@ pub(crate) fn LessonPanel() -> impl IntoView {
         <section class="panel lesson" aria-label="Lesson" hidden=|| learning().lesson.read().is_none()>
             <div class="lesson-head">
                 <b data-own-text="" title=lesson_text(|view| view.about.title.clone())>{lesson_text(|view| view.about.title.clone())}</b>
-                <span class="num" hidden=lesson_flag(|view| view.about.steps == 1)>
-                    {lesson_text(|view| format!("{} of {}", view.bookmark.step + 1, view.about.steps))}
+                <span class="num" hidden=lesson_flag(|view| view.about.steps == 1 && view.dare().is_none())>
+                    {lesson_text(|view| dare::move_count(view).unwrap_or_else(|| format!("{} of {}", view.bookmark.step + 1, view.about.steps)))}
                 </span>
                 <button class="to-logs" on:click=act(lights::show_logs)>"Logs"</button>
                 <HallButton />
@@ -53,6 +55,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                 <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
                 <div aria-live="polite" data-waits=flag(|app| app.tells_step())>{list(Box::new(move || { let (_, best) = best.get(); with_lesson(|view| parts(view, best.as_ref())) }))}</div>
                 <p class="how" hidden=flag(|app| !app.tells_step())>"First, watch what happens. The text follows."</p>
+                {dare::progress()}
                 <p class="how lesson-features">
                     <span class="warn" data-word="ablated" hidden=lesson_flag(|view| view.is_live || !is_rule_off())>"rule off"</span>
                     <span data-word="extension">{lesson_text(extensions)}</span>
@@ -70,7 +73,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                 </p>
             </div>
             <div class="lesson-status" role="status"><p class="lesson-note" hidden=lesson_flag(|view| note(view).is_empty())>{lesson_text(note)}</p></div>
-            <Foot />
+            <Foot /><DareFoot />
         </section>
         {opening::sign()}
     }
@@ -110,7 +113,7 @@ fn Foot() -> impl IntoView {
         }
     });
     view! {
-        <div class="lesson-foot">
+        <div class="lesson-foot" hidden=lesson_flag(|view| view.dare().is_some())>
             <button data-do="lesson-back" hidden=lesson_flag(is_challenge) disabled=lesson_flag(|view| view.bookmark.step == 0)
                 on:click=act(|| turn(-1))>"Back"</button>
             <button data-do="lesson-undo" hidden=lesson_flag(move |view| !is_challenge(view))
@@ -222,7 +225,10 @@ fn turn(by: i32) {
 fn parts(view: &LessonView, best: Option<&Solution>) -> Vec<Item> {
     let mut parts = Vec::new();
     parts.extend(view.question.iter().flat_map(question::parts));
-    parts.extend(view.task.iter().flat_map(|task| task::parts(task, best.cloned())));
+    match view.dare() {
+        Some(dare) => parts.extend(dare::parts(view, dare)),
+        None => parts.extend(view.task.iter().flat_map(|task| task::parts(task, best.cloned()))),
+    }
     parts.extend(
         view.captions
             .iter()

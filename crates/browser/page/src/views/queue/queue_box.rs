@@ -5,6 +5,7 @@ use std::cell::Cell;
 use ftqueue::{LABEL_MAX, Label, Operation, QueueId, Write};
 use leptos::prelude::*;
 use node::protocol::QueueSummary;
+use page_protocol::Harm;
 use raft_core::{Duration, Instant, NodeId};
 use story::journal::QueueName;
 use story::{Headline, Suggestion, headline};
@@ -18,15 +19,13 @@ use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
 
-/// The items that *Push* offers, one after the other.
-const ITEMS: [i64; 12] = [42, 7, 19, 5, 23, 88, 3, 61, 14, 36, 9, 70];
 /// The label of the queue that *Push* creates.
 const LABEL: Label = Label(7);
 /// The number of items that are shown.
 const PLACES: usize = 5;
 
 thread_local! {
-    /// How often a person has pressed *Push*.
+    /// How many of its items *Push* has passed.
     static PUSHES: Cell<usize> = const { Cell::new(0) };
     /// The lowest label that the buttons have not used. Their last queue may not exist yet.
     static NEXT_LABEL: Cell<Label> = const { Cell::new(LABEL) };
@@ -71,7 +70,16 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
         Some(qid) => format!("Queue {qid}"),
     });
     let items = list(Box::new(move || {
-        source.read(|screen| item_views(screen.queue(), None, PLACES))
+        source.watch(|screen| {
+            let mut items = item_views(screen.queue(), None, PLACES);
+            if let Some(Harm::Lost(lost)) = screen.harm() {
+                items.push(item(
+                    "lost".to_owned(),
+                    move || view! { <s title="This item is lost">{lost.to_string()}</s> },
+                ));
+            }
+            items
+        })
     }));
     let has_several = move |screen: &Screen| source.is_page() && queue_items::queues(screen.cluster).len() > 1;
     let choices = list(Box::new(move || {
@@ -127,7 +135,7 @@ pub(crate) fn PushPop() -> impl IntoView {
     });
     view! {
         <button class=class data-do="push" title="Add an item at the end of the queue" on:click=act(push)>
-            {text(|_| format!("Push {}", offered(PUSHES.get())))}
+            {Source::Page.text(|screen| format!("Push {}", queue_items::offer(PUSHES.get(), screen.queue()).0))}
         </button>
         <button class="quick" data-do="pop" title="Take the oldest item out of the queue"
             disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(pop)>"Pop"</button>
@@ -192,17 +200,15 @@ pub(crate) fn enter(line: &str) {
     }
 }
 
-fn offered(press: usize) -> i64 {
-    ITEMS[press % ITEMS.len()]
-}
-
 fn shown_qid(screen: &Screen) -> Option<QueueId> {
     screen.queue().map(|queue| queue.qid)
 }
 
 /// Pushes the next item.
 pub(crate) fn push() {
-    run(ShortCommand::Push(offered(PUSHES.replace(PUSHES.get() + 1))));
+    let (item, passed) = Source::Page.peek(|screen| queue_items::offer(PUSHES.get(), screen.queue()));
+    PUSHES.set(passed);
+    run(ShortCommand::Push(item));
 }
 
 /// Sends a command to the queue that is being created, or else to the shown one. A push creates a queue if there is none.

@@ -1,6 +1,7 @@
 //! The state of the cluster in words, in the top line.
 
 use leptos::prelude::*;
+use page_protocol::Harm;
 use story::recovery::data_loss;
 use story::viewpoint::Viewpoint;
 use story::{Claim, Suggestion, headline};
@@ -21,6 +22,7 @@ struct Said {
     detail: String,
     /// Whether the detail describes the network. Such a detail stays where space is short.
     is_about_network: bool,
+    is_harm: bool,
     question: String,
     /// How many voters run, and how many are needed.
     numbers: String,
@@ -33,7 +35,7 @@ pub(crate) fn Headline(source: Source) -> impl IntoView {
     let part = move |part: fn(&Said) -> &str| text(move |_| part(&now.read()).to_owned());
     view! {
         <p class="headline" title=part(|it| &it.numbers) data-why=part(|it| &it.question)>
-            <b>{part(|it| &it.state)}</b>" "<span class=part(|it| if it.is_about_network { "network" } else { "" })>{part(|it| &it.detail)}</span>
+            <b class=part(|it| if it.is_harm { "bad" } else { "" })>{part(|it| &it.state)}</b>" "<span class=part(|it| if it.is_about_network { "network" } else { "" })>{part(|it| &it.detail)}</span>
         </p>
     }
 }
@@ -60,7 +62,9 @@ pub(super) fn slow_start(app: &App) -> Option<Claim> {
 fn said(screen: &Screen) -> Said {
     let (cluster, network) = (screen.cluster, bad_network(&screen.viewpoint()));
     let headline = headline(cluster);
+    let harm = screen.harm();
     let (state, detail) = match (screen.page().is_some_and(is_first_screen), cluster.are_processes()) {
+        _ if harm.is_some() => (harm.map(Harm::headline).unwrap_or_default().to_owned(), String::new()),
         (true, true) => ("A Raft cluster of real servers".to_owned(), String::new()),
         (true, false) => ("A real Raft cluster in this tab".to_owned(), String::new()),
         (false, _) => (headline.to_string(), headline.detail()),
@@ -68,6 +72,7 @@ fn said(screen: &Screen) -> Said {
     Said {
         state,
         is_about_network: network.is_some(),
+        is_harm: harm.is_some(),
         detail: network.unwrap_or(detail),
         question: of_headline(&headline),
         numbers: availability(cluster).text,

@@ -309,7 +309,12 @@ fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
         Content::Write(sign) if cell.is_committed => ("", &**sign, "A committed entry: it is final"),
         Content::Write(sign) => ("", &**sign, "An entry that this node does not know to be final"),
     };
+    let lost = screen.dare().and_then(|dare| dare.lost_entry);
     let marks = [
+        (
+            lost.is_some_and(|(index, term)| index == cell.index && Some(term) != cell.term),
+            "harmed",
+        ),
         (cell.is_committed, "firm"),
         (cell.is_unflushed, "unflushed"),
         (is_lit, "lit"),

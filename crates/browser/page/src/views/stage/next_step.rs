@@ -3,12 +3,13 @@
 use leptos::prelude::*;
 use node::protocol::{AdminRequest, MessageAction};
 use page_protocol::Request;
-use raft_core::{Feature, NodeId, Standing};
-use story::Suggestion;
+use raft_core::{Feature, NodeId, Role, Standing};
 use story::diagnosis::best_log;
+use story::{Suggestion, as_in_paper};
 use trace::UserAction;
 use web_sys::MouseEvent;
 
+use super::wall;
 use crate::control::app::app;
 use crate::views::common::widgets::{self, flag, text};
 use crate::views::learn::gallery;
@@ -54,6 +55,18 @@ fn carry_out(suggestion: Suggestion) {
         Suggestion::CrashLeader(id) | Suggestion::Crash(id) => app.act(UserAction::Crash(id)),
         Suggestion::Start(id) => app.act(UserAction::Start(id)),
         Suggestion::StartAll => app.start_all(),
+        Suggestion::Cut => wall::cut_when_ready(),
+        Suggestion::TakeRule => app.open_next_dare(None),
+        Suggestion::PaperRaft(_) => app.act(UserAction::SetFeatures(as_in_paper(app.options().features))),
+        Suggestion::Tie => {
+            let followers = Vec::from_iter(
+                app.shown()
+                    .nodes()
+                    .filter(|node| node.role() == Some(Role::Follower))
+                    .map(|node| node.id),
+            );
+            followers.into_iter().for_each(|id| app.act(UserAction::FireTimer(id)));
+        }
         Suggestion::Isolate(id) => app.toggle_isolated(id),
         Suggestion::Disturb { node, pre_vote } => {
             // The settings stay as they are, so a reload ends the experiment.

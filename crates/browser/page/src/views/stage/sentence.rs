@@ -41,6 +41,8 @@ struct Said {
     lit: Option<NodeId>,
     place: Option<Place>,
     question: Option<String>,
+    /// Whether it tells the harm that wins a dare.
+    is_harm: bool,
 }
 
 /// The sentence. Screen readers get it from the list *What happens*.
@@ -61,6 +63,9 @@ fn said(app: &App) -> Said {
     };
     if let Some(why) = slow_start(app) {
         return plain(why.to_string());
+    }
+    if let Some(said) = at_stop_of_dare(app) {
+        return said;
     }
     if let Some(prompt) = prompt(app) {
         return plain(prompt);
@@ -97,6 +102,7 @@ fn said(app: &App) -> Said {
             lit: app.lit_node(),
             place: Some(place),
             question: why::of_sentence(sentence),
+            is_harm: false,
         },
         None => plain(
             story
@@ -105,6 +111,22 @@ fn said(app: &App) -> Said {
                 .unwrap_or_default(),
         ),
     }
+}
+
+/// Returns why time waits in a dare: for the first move, at a hold, or at the harm. After any other turn, its last sentence stays.
+fn at_stop_of_dare(app: &App) -> Option<Said> {
+    let dare = app.dare_at_stop().filter(|_| !asking::is_card_open())?;
+    let goal = || (learning().lesson).with_untracked(|view| view.as_ref()?.task.as_ref()?.goals.first().cloned());
+    let text = match dare.harm {
+        Some(harm) => harm.to_string(),
+        None if dare.stands_at == dare.began => goal()?,
+        None => dare.prompt?,
+    };
+    Some(Said {
+        text,
+        is_harm: dare.harm.is_some(),
+        ..Said::default()
+    })
 }
 
 /// Returns what stands in place of a sentence while a lesson speaks: a hint for its question, or the title of its step.
@@ -142,6 +164,7 @@ fn marked(
         lit,
         place,
         question,
+        is_harm,
     }: Said,
 ) -> AnyView {
     let text = translated(&text);
@@ -153,7 +176,7 @@ fn marked(
     let words = |part: &str| glossary::explained_if(part, Box::new(move |key| is_new(key, place)));
     let is_unnamed = start == end;
     view! {
-        <p data-own-text="" data-why=question>{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
+        <p data-own-text="" data-why=question>{is_harm.then(|| view! { <b class="bad">{translated("You broke it.")}</b>" " })}{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
     }
     .into_any()
 }

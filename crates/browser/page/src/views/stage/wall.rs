@@ -48,7 +48,7 @@ pub(crate) fn CutButton() -> impl IntoView {
         app().leave_replay();
         match (showed_cuts, has_cuts(&app())) {
             (true, true) => links::repair_all(),
-            (false, false) if !IS_PREPARING.replace(true) => queue_box::prepare_push(cut),
+            (false, false) => cut_when_ready(),
             _ => {}
         }
     });
@@ -66,6 +66,13 @@ pub(crate) fn CutButton() -> impl IntoView {
     view! {
         <button class=class data-do=either("cut", "repair") hidden=is_useless on:click=press
             title=either("Cut the leader and a minority off from the other nodes", "Repair all links")>{either("Cut", "Repair")}</button>
+    }
+}
+
+/// Cuts the network as soon as a push behind the wall needs nothing from the other side.
+pub(super) fn cut_when_ready() {
+    if !IS_PREPARING.replace(true) {
+        queue_box::prepare_push(cut);
     }
 }
 

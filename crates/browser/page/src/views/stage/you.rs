@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use js_sys::Math;
 use leptos::prelude::*;
+use page_protocol::Harm;
 use raft_core::NodeId;
 use story::client_talks::Talk;
 use story::viewpoint::Ticket;
@@ -49,6 +50,8 @@ struct Look {
     talk: Talk,
     /// The calls without an answer, each with whether it waits on this side of a cut.
     tickets: Vec<(Ticket, bool)>,
+    /// In a dare, the item with the last "ok", and whether the cluster has broken this promise.
+    receipt: Option<(i64, bool)>,
 }
 
 thread_local! {
@@ -106,7 +109,12 @@ pub(crate) fn You(source: Source) -> impl IntoView {
     let tickets = list(Box::new(move || {
         now.read()
             .as_ref()
-            .map(|look| ticket_views(&look.tickets))
+            .map(|look| {
+                ticket_views(&look.tickets)
+                    .into_iter()
+                    .chain(look.receipt.map(receipt_view))
+                    .collect()
+            })
             .unwrap_or_default()
     }));
     let click = act(|| {
@@ -176,6 +184,13 @@ fn ticket_views(tickets: &[(Ticket, bool)]) -> Vec<Item> {
     all
 }
 
+fn receipt_view((number, is_broken): (i64, bool)) -> Item {
+    let class = if is_broken { "receipt broken" } else { "receipt" };
+    item(format!("{number} {class}"), move || {
+        view! { <li class=class>{format!("push {number}: ok")}</li> }
+    })
+}
+
 fn look(screen: &Screen, place: Point) -> Look {
     let (viewpoint, talk) = (screen.viewpoint(), screen.talk());
     let beside = screen.cluster.node_at_place(viewpoint.place);
@@ -194,6 +209,10 @@ fn look(screen: &Screen, place: Point) -> Look {
         place,
         end: (x + (place.0 - x) * edge, y + (place.1 - y) * edge),
         talk,
+        receipt: match screen.harm() {
+            Some(Harm::Lost(item) | Harm::Twice { item, .. }) => Some((item, true)),
+            _ => screen.dare().and_then(|dare| dare.confirmed).map(|item| (item, false)),
+        },
         tickets: viewpoint
             .tickets
             .into_iter()

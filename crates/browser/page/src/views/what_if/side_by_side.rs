@@ -4,7 +4,7 @@ mod stage;
 
 use leptos::prelude::*;
 use page_protocol::LIVE;
-use raft_core::NodeId;
+use raft_core::{NodeId, Rule};
 use story::Tempo;
 use story::requests::{EpisodeRequest, Pair, Passage, Still};
 use story::what_if::Change;
@@ -21,7 +21,7 @@ use crate::state::stage::player::{Command, Comparison};
 use crate::views::asking::what_if_button;
 use crate::views::common::dialog;
 use crate::views::common::screen::Slide;
-use crate::views::common::widgets::{self, act, item, list, text};
+use crate::views::common::widgets::{self, act, flag, item, list, text};
 use crate::views::share::episode_link;
 use crate::views::stage::lit_sentence;
 
@@ -57,8 +57,19 @@ impl Subject {
         }
     }
 
-    /// Returns how long a step stays: until a person has read what is new in it.
+    /// Returns the rule, if it compares the moves of a dare.
+    fn dared_rule(&self) -> Option<Rule> {
+        match self.change {
+            Change::With(rule) => Some(rule),
+            _ => None,
+        }
+    }
+
+    /// Returns how long a step stays: until a person has read what is new in it, or has gone on from the no of a rule.
     fn wait_ms(&self, step: usize, tempo: Tempo) -> f64 {
+        if self.pair.stop == Some(step) {
+            return f64::INFINITY;
+        }
         let sides = (0..2).filter(|side| step < self.pair.tracks[*side].len());
         let mut texts: Vec<String> = sides.map(|side| translated(&self.at(side, step).0)).collect();
         // Of two sentences that differ only in a number, a person reads one.
@@ -104,7 +115,9 @@ fn command(command: Command) {
 /// Returns the question of a change. That about a rule has the rule's title in the page's language.
 pub(crate) async fn question(change: Change) -> String {
     let file = match change {
-        Change::Without(_) => site_files::text(&format!("texts/{}/rules.txt", site_files::language())).await,
+        Change::Without(_) | Change::With(_) => {
+            site_files::text(&format!("texts/{}/rules.txt", site_files::language())).await
+        }
         _ => None,
     };
     let all = rules::parse(&file.unwrap_or_default());
@@ -173,6 +186,8 @@ impl Sides {
                     still: still.clone(),
                     lit,
                     is_calm: self.is_at_end(),
+                    harm: (subject.pair.ending.real.harm)
+                        .filter(|_| side == 0 && self.is_at_end() && subject.dared_rule().is_some()),
                 })
             })
         };
@@ -217,11 +232,11 @@ impl Sides {
 
     fn side(self, side: usize) -> AnyView {
         let title = text(move |_| {
-            if side == 0 {
-                "What happened".to_owned()
-            } else {
-                self.look(|it| it.question.clone())
-            }
+            self.look(|it| match (side, it.dared_rule()) {
+                (0, None) => "What happened".to_owned(),
+                (0, Some(_)) => "Without the rule".to_owned(),
+                _ => it.question.clone(),
+            })
         });
         let label = text(move |_| self.look(|it| it.pair.ends[side].label.clone().unwrap_or_default()));
         let said = Memo::new(move |_| {
@@ -230,8 +245,9 @@ impl Sides {
                 (text, lit)
             })
         });
+        let says_no = flag(move |_| side == 1 && self.look(|it| it.pair.stop) == Some(self.step.get()));
         view! {
-            <section>
+            <section data-says-no=says_no>
                 <h3><span>{title}</span><small>{label}</small></h3>
                 <div class="pair-picture">{move || self.stage(side)}</div>
                 <div class="pair-sentence" aria-live="polite">{move || lit_sentence(said.get())}</div>
@@ -318,6 +334,16 @@ pub(crate) fn SideBySide() -> impl IntoView {
         dialog::close(DIALOG);
         what_if_button::open();
     });
+    let is_dare = move || sides.look(Subject::dared_rule).is_some();
+    // The reader of a link tries the same rule. The winner goes on to the next one.
+    let dare = act(move || {
+        let rule = untrack(|| sides.look(Subject::dared_rule));
+        close();
+        match rule {
+            Some(rule) if !app().shows_dare() => app().open_dare(rule),
+            _ => app().open_next_dare(rule),
+        }
+    });
     view! {
         <dialog id=DIALOG aria-label="What if…" on:keydown=key on:close=closed>
             {sides.side(0)}{sides.side(1)}
@@ -330,8 +356,11 @@ pub(crate) fn SideBySide() -> impl IntoView {
                 <button data-do="pair-skip" on:click=act(|| command(Command::Skip))>"Skip"</button>
             </div>
             <div class="pair-controls">
-                <button data-do="pair-another" on:click=another>"Another what-if"</button>
-                <button data-do="pair-go-on" title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(sides.go_on()))>"Go on here"</button>
+                <button data-do="pair-dare" hidden=flag(move |_| !is_dare()) on:click=dare>
+                    {text(|app| if app.shows_dare() { "Next rule" } else { "Try it yourself" }.to_owned())}
+                </button>
+                <button data-do="pair-another" hidden=flag(move |_| is_dare()) on:click=another>"Another what-if"</button>
+                <button data-do="pair-go-on" hidden=flag(move |_| is_dare()) title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(sides.go_on()))>"Go on here"</button>
                 <button data-do="pair-link" on:click=act(move || sides.copy_link())>"Copy link"</button>
             </div>
             <button data-do="pair-close" aria-label="Close" on:click=act(close)>"✕"</button>

@@ -9,6 +9,7 @@ use std::fmt::Write as _;
 use ftqueue::{Label, Operation, QueueId, Write};
 use goldenscript::{Argument, Block, Command, Context, Runner};
 use node::protocol::AdminRequest;
+use page::state::stage::halves::near_side;
 use raft_core::{Change, Duration, Feature, Features, NodeId, Standing, Timing};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
 use story::diagnosis::best_log;
@@ -77,6 +78,32 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
         Suggestion::Disturb { node, pre_vote } => {
             stage.set_features(stage.cluster.options.features.with(Feature::PreVote, pre_vote));
             isolation(&stage.cluster, node)
+        }
+        Suggestion::Cut => {
+            let (cluster, ids) = (&stage.cluster, stage.cluster.members());
+            let leader = ids.iter().position(|id| *id == cluster.leader().unwrap().id).unwrap();
+            let near = near_side(&Vec::from_iter(cluster.nodes().map(|node| node.runs())), leader);
+            let pairs = (0..ids.len()).flat_map(|one| (0..ids.len()).map(move |other| (one, other)));
+            let across = pairs.filter(|(one, other)| near[*one] != near[*other]);
+            across
+                .map(|(one, other)| Act::Link {
+                    from: ids[one],
+                    to: ids[other],
+                    cut: true,
+                })
+                .collect()
+        }
+        Suggestion::TakeRule => return stage.live.teller.story.note_dare(),
+        Suggestion::PaperRaft(_) => {
+            stage.set_features(story::as_in_paper(stage.cluster.options.features));
+            Vec::new()
+        }
+        Suggestion::Tie => {
+            let followers = stage
+                .cluster
+                .nodes()
+                .filter(|node| node.role() == Some(raft_core::Role::Follower));
+            followers.map(|node| Act::FireTimer(node.id)).collect()
         }
         Suggestion::RepairAll => repair(&stage.cluster),
         Suggestion::Release(message, to) => vec![Act::Message(message, to, node::protocol::MessageAction::Release)],

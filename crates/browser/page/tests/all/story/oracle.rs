@@ -278,6 +278,16 @@ impl Oracle<'_> {
                 let mut at_first = self.truth.during(*leader, self.began, self.began).flatten();
                 at_first.any(|own| leads_term(&own.status)) && self.is(*leader, leads_term)
             }
+            C::Prevented { node } => {
+                let did = |is_it: fn(&Event) -> bool| {
+                    self.events_from(self.began).any(|(at, id, reported)| *at <= self.at && id == node && matches!(reported, NodeEvent::Raft(event) if is_it(event)))
+                };
+                did(|event| matches!(event, Event::BecamePreCandidate { .. })) && !did(|event| matches!(event, Event::BecameLeader { .. }))
+            }
+            C::Protects { node, leader, index } => {
+                let ignored = Event::Ignored { from: *leader, reason: raft_core::IgnoreReason::ContradictsCommitted { index: *index } };
+                self.decides(*node, |event| *event == ignored) && self.is(*node, |own| own.commit_index >= *index)
+            }
             C::Disturbed { node, old, leader } => {
                 let reason = FollowReason::NewerTerm { from: *node };
                 let deposes = |(_, id, reported): &(Instant, NodeId, NodeEvent)| {

@@ -3,7 +3,7 @@
 use ftqueue::{Operation, Write};
 use netem::LinkSettings;
 use node::protocol::{MessageAction, MessageSummary};
-use raft_core::{Duration, Instant, NodeId, Role, Rule, Timing};
+use raft_core::{Duration, Feature, Instant, NodeId, Role, Rule, Timing};
 use story::diagnosis::{reaches_majority, works};
 use story::journal::{ActionId, Author, Journal, Record, just_before};
 use story::what_if::{Change, Hindrance, Kind, Messages};
@@ -59,6 +59,17 @@ impl WhatIfs<'_> {
                     .filter(can_win)
                     .take(TRIES_MAX)
                     .map(|id| Change::First(id, at))
+                    .collect()
+            }
+            (Kind::Tie, Some(at), _) => {
+                let cluster = cluster_at(at);
+                let mut able = cluster.members();
+                able.retain(|id| Hindrance::of(&cluster, *id) == Hindrance::Unlucky(*id));
+                // Two candidates make the clearest tie, but the other votes must fall right. If all stand, each has only its own vote.
+                let pairs = able.windows(2).take(TRIES_MAX - 1);
+                let groups = pairs.chain((able.len() > 2).then_some(&able[..]));
+                groups
+                    .map(|nodes| Change::Tie(nodes.iter().copied().collect(), at))
                     .collect()
             }
             (Kind::Lost, ..) => {
@@ -159,6 +170,22 @@ impl WhatIfs<'_> {
                     UserAction::FireTimer(node),
                 ],
             ),
+            Change::Tie(nodes, at) => {
+                // With pre-vote, one of the candidates would be ahead by a round trip.
+                let features = self.recording.still(self.run, at).cluster().options.features;
+                let settings = [
+                    UserAction::SetFeatures(features.with(Feature::PreVote, false)),
+                    UserAction::SetTiming(timing_of(&self.moment(at))),
+                ];
+                (
+                    at,
+                    settings
+                        .into_iter()
+                        .chain(nodes.iter().map(UserAction::FireTimer))
+                        .collect(),
+                )
+            }
+            Change::With(_) => return None,
             Change::Lost(from, at, kind) => {
                 let lost = self
                     .waves(at, at)
@@ -228,7 +255,7 @@ impl WhatIfs<'_> {
         }
         all.retain_mut(|(at, act, _)| match (change, act) {
             (Some(Change::Earlier(node, _)), UserAction::Crash(own)) => node != *own,
-            (Some(Change::First(..)), UserAction::FireTimer(_)) => just_before(*at) != from,
+            (Some(Change::First(..) | Change::Tie(..)), UserAction::FireTimer(_)) => just_before(*at) != from,
             (Some(Change::CutOff(node)), UserAction::SetLink { from, to, .. }) => ![*from, *to].contains(&node),
             (Some(Change::Without(rule)), UserAction::SetRules(rules)) => {
                 *rules = rules.with(rule, false);

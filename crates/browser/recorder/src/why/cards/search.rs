@@ -117,6 +117,8 @@ impl Search<'_> {
             C::Redirects { node, leader } => Some(others::redirect(self.node(node)?.core(), leader)),
             C::LogEnds { node, .. } => self.rule(node, &|it| matches!(it, E::AppendRefused { .. })),
             C::Drops { node, index } | C::Overwrites { node, index, .. } => self.overwrite(node, index),
+            C::Protects { node, leader, index } => Some(others::protection(self.node(node)?.core(), leader, index)),
+            C::Prevented { node } => self.rule(node, &|it| matches!(it, E::BecamePreCandidate { .. })),
             C::GetsSnapshot { node, .. } => self.rule(node, &|it| matches!(it, E::SnapshotInstalled { .. })),
             C::CaughtUp { ref nodes, index, .. } => self.storing(*nodes.first()?, index),
             C::Written { leader, index, .. } => self.storing(leader, index),

@@ -37,8 +37,14 @@ impl App {
 
     /// Sends a request about lessons to the recorder. One that shows something else takes over from what is playing.
     pub(crate) fn learn(&self, request: LearnRequest) {
-        use LearnRequest::{Answer, Close, Go, Open, Restart, RunOn, Undo};
-        if matches!(request, Open(..) | Go(_) | Answer(_) | Undo | Restart | RunOn | Close) {
+        use LearnRequest::{Answer, Close, Go, Move, Open, Restart, RunOn, ShowSolution, Undo};
+        if matches!(request, Open(..) | Undo | Restart | ShowSolution) {
+            self.forget_side();
+        }
+        if matches!(
+            request,
+            Open(..) | Go(_) | Answer(_) | Undo | Restart | RunOn | Close | Move(_) | ShowSolution
+        ) {
             self.player().stop();
             self.outdate_cues();
         }
@@ -54,7 +60,9 @@ impl App {
     /// Sends an action to the shown challenge, and returns whether there is one.
     pub(in crate::control::app) fn act_in_challenge(&self, action: &UserAction) -> bool {
         let is_challenge = self.shows_run_of(|view| view.about.kind == LessonKind::Challenge);
-        if is_challenge {
+        if is_challenge && self.shows_dare() {
+            self.act_in_dare(action);
+        } else if is_challenge {
             self.player()
                 .begin_challenge_action(matches!(action, UserAction::AlterMessage { .. }));
             self.outdate_cues();

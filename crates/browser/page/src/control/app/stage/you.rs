@@ -72,6 +72,11 @@ impl App {
         self.touch();
     }
 
+    /// Lets the journal decide again where the person stands at an earlier instant.
+    pub(in crate::control::app) fn forget_side(&self) {
+        self.you.in_past.set(None);
+    }
+
     /// Lets the journal decide again which queue an earlier instant shows.
     pub(in crate::control::app) fn forget_choices(&self) {
         self.you.queue_in_past.set(None);

@@ -26,7 +26,7 @@ impl<S: Surroundings> Player<'_, S> {
             frame_wall_ms: self.page.wall_ms(),
             ..Comparison::default()
         };
-        comparison.go_to(0, !self.page.prefers_reduced_motion());
+        comparison.go_to(0, !self.page.prefers_reduced_motion() && !stops_at(&waits_ms, 0));
         self.start(Playhead::Comparing(comparison, waits_ms));
     }
 
@@ -67,12 +67,17 @@ impl<S: Surroundings> Player<'_, S> {
         let before = (shown.step, shown.motion());
         shown.shown_ms += (wall_ms - shown.frame_wall_ms).clamp(0.0, FRAME_MS_MAX);
         shown.frame_wall_ms = wall_ms;
-        if shown.is_playing && shown.shown_ms >= waits_ms[shown.step] {
-            shown.go_to(shown.step + 1, true);
+        if shown.is_playing && (stops_at(waits_ms, shown.step) || shown.shown_ms >= waits_ms[shown.step]) {
+            shown.go_to(shown.step + 1, !stops_at(waits_ms, shown.step + 1));
         }
         if (shown.step, shown.motion()) != before {
             self.page.touch();
         }
         shown.is_playing || shown.motion() < 1.0
     }
+}
+
+/// Reports whether the player stops at a step until a person goes on.
+fn stops_at(waits_ms: &[f64], step: usize) -> bool {
+    waits_ms.get(step).is_some_and(|ms| ms.is_infinite())
 }

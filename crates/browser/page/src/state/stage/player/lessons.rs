@@ -21,6 +21,8 @@ impl<S: Surroundings> Player<'_, S> {
         match start {
             Some(Start::Episode(number)) if is_read => self.replay(number),
             Some(Start::Here) if is_read => self.replay_from_here(),
+            // A turn of a dare can let time pass in which nothing happens.
+            _ if cue.route.stops.is_empty() && cue.kind == CueKind::Solution => self.show_end(),
             _ if cue.route.stops.is_empty() => {}
             _ => self.glide(Some(cue.route), origin),
         }

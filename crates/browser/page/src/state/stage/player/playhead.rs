@@ -106,7 +106,7 @@ pub enum Command {
     PlayCue(Cue),
     /// Follows a route.
     Follow(Route),
-    /// Goes through a what-if whose steps have these reading times, in wall milliseconds.
+    /// Goes through a what-if whose steps have these reading times, in wall milliseconds. It stops at a step with an infinite one.
     Compare(Vec<f64>),
     /// Goes to the previous sentence, if there is one.
     Previous,

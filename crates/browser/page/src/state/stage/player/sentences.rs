@@ -98,6 +98,11 @@ impl<S: Surroundings> Player<'_, S> {
         {
             slow.reader = Reader::new(Place { episode, told: 0 });
         }
+        let is_hurrying = self.hurry_known(&mut slow);
+        self.motion().present.set(Present::Slow(slow));
+        if is_hurrying {
+            return false;
+        }
         let before = slow.reader.place();
         // A pause keeps the sentence, but an action during the pause gets its first one.
         if is_paused && before.told > 0 {

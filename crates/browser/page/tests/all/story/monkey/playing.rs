@@ -219,6 +219,65 @@ fn the_story_catches_up_within_ten_seconds_after_ten_clicks_in_ten_seconds() {
     assert!(seconds.iter().all(|took| *took <= 10.0), "{seconds:?}");
 }
 
+/// Acts, and returns the seconds until slow motion ends, the sentences that the stage has shown, and those of the episode.
+fn watched(page: &Page, gesture: &dyn Fn(&story::cluster::Cluster) -> Vec<Act>) -> (f64, Vec<usize>, story::Episode) {
+    wait(page, 3_000.0);
+    page.act(gesture);
+    let (clicked, mut shown) = (page.wall_ms(), Vec::new());
+    let is_own = |episode: &&story::Episode| episode.author == Some(story::journal::Author::Person);
+    let last = || page.live_story().episodes().iter().rfind(is_own).cloned().unwrap();
+    while page.player().slowed().is_some() {
+        page.frame(FRAME_MS);
+        let place = page.player().shown_place().unwrap();
+        shown.extend((place.told > 0).then_some(place));
+    }
+    let episode = last();
+    shown.retain(|place| place.episode == episode.number);
+    shown.dedup();
+    let shown = shown.iter().map(|place| place.told).collect();
+    ((page.wall_ms() - clicked) / 1e3, shown, episode)
+}
+
+#[test]
+fn a_routine_that_was_told_twice_takes_one_sentence_and_a_surprise_is_told_in_full() {
+    let (mut pushes, mut elections) = (Vec::new(), Vec::new());
+    for seed in 0..sweep::size(2, 60) {
+        with_an_item(seed, |page| {
+            // The stage has pushed once already.
+            let (_, shown, episode) = watched(page, &|_| push(1).to_vec());
+            assert_eq!(shown.len(), episode.sentences.len(), "seed {seed}");
+            let (seconds, shown, known) = watched(page, &|_| push(2).to_vec());
+            assert_eq!((shown, known.sentences.len()), (vec![3], 3), "seed {seed}");
+            pushes.push(seconds);
+
+            for crash in 0..4 {
+                let (seconds, shown, episode) =
+                    watched(page, &|cluster| vec![Act::Crash(cluster.leader().unwrap().id)]);
+                let (usual, all) = (episode.usual_sentences(), episode.sentences.len());
+                if crash < 2 {
+                    assert_eq!(shown, Vec::from_iter(1..=all), "seed {seed}");
+                } else if usual == all {
+                    assert_eq!(shown, [all], "seed {seed}");
+                    elections.push(seconds);
+                } else {
+                    assert!(
+                        shown.ends_with(&Vec::from_iter(usual + 1..=all)),
+                        "seed {seed}: {shown:?}"
+                    );
+                }
+                watched(page, &start_all);
+            }
+        });
+    }
+    let most = |seconds: &[f64]| seconds.iter().copied().fold(0.0, f64::max);
+    println!(
+        "a known push takes at most {} s, a known election {} s",
+        most(&pushes),
+        most(&elections)
+    );
+    assert!(most(&pushes) <= 2.0 && most(&elections) <= 5.0 && !elections.is_empty());
+}
+
 #[test]
 fn next_shows_the_next_sentence_at_once_while_a_replay_plays() {
     with_an_item(0, |page| {

@@ -61,6 +61,24 @@ pub(in crate::why::cards) fn unaware(core: &Core) -> RuleUse {
         .done()
 }
 
+/// Returns why a node ignores a leader whose log contradicts its own at `index`.
+pub(in crate::why::cards) fn protection(core: &Core, leader: NodeId, index: LogIndex) -> RuleUse {
+    let (id, committed) = (core.view().id, core.view().commit_index);
+    let rule = "A committed entry is final. With all rules, no leader contradicts one. A node that knows of the commit ignores a leader that does.";
+    Draft::new(core, format!("{id} ignores {leader}."), rule, "§5.4, figure 3")
+        .sent_by(leader)
+        .refusal(true)
+        .check(
+            false,
+            ["", "The leader has another entry where its own is committed."],
+            compared(("index", index.0), ("commitIndex", committed.0)),
+        )
+        .explained_by(Topic::CommitIndex)
+        .about([(id, index), (leader, index)])
+        .code("contradiction", &[("self.commit_index", &committed)])
+        .done()
+}
+
 pub(in crate::why::cards) fn redirect(core: &Core, leader: NodeId) -> RuleUse {
     let node = core.view().id;
     let rule = "Only the leader takes requests. Any other node names the leader that it knows.";

@@ -1,0 +1,343 @@
+//! Plays a dare: a challenge in turns.
+//!
+//! Time stands until the learner takes a [`Turn`]. Then it runs to the next *stop*: an instant at which the condition of a line `hold:`
+//! becomes true, the goal is reached, or nothing has changed for a while. A move always counts at the stop, so it needs no quick hand.
+//!
+//! A crash, a start or a cut lets no time pass while a hold is still true. For example, a learner can crash three nodes one after the
+//! other between the answer "ok" and the end of their flushes.
+
+use std::collections::BTreeMap;
+
+use ftqueue::{Command, Operation};
+use page_protocol::{DareView, Harm};
+use raft_core::{Duration, Instant, LogIndex, Payload, Role, Rules, Term};
+use trace::{SimulatedFault, UserAction};
+
+use crate::judge::Judge;
+use crate::lesson::{Dare, Instruction, Lesson, Setup, Step};
+use crate::lines::LessonError;
+use crate::moment::Moment;
+use crate::play::play;
+use crate::stage::{Simulation, Stage, TimedActions};
+use crate::value::Value;
+
+/// The most turns of an attempt. Most of them can be waits.
+pub const TURNS_MAX: usize = 60;
+/// A turn ends when nothing has changed for so long. It is longer than the usual election timeout.
+const CALM: Duration = Duration::from_millis(400);
+/// A turn ends after this time in any case.
+const TURN_MAX: Duration = Duration::from_millis(2_000);
+/// How long the run goes on after the harm, so that the other nodes hear of it. It is longer than the usual heartbeat interval.
+const AFTER_HARM: Duration = Duration::from_millis(60);
+/// How long the same moves with the rule are watched after the last one.
+const WATCHED_WITH_RULE: Duration = Duration::from_millis(3_000);
+
+/// What a learner can do at a stop.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Turn {
+    /// The actions of one click.
+    Move(Vec<UserAction>),
+    /// Lets time run to the next stop.
+    Wait,
+}
+
+/// A dare in progress. Create it with [`Attempt::new`], pass it each turn with [`Attempt::take`], and show [`Attempt::judge`].
+#[derive(Debug)]
+pub struct Attempt<'a> {
+    step: &'a Step,
+    dare: &'a Dare,
+    stage: Simulation,
+    judge: Judge,
+    /// The instant of the prepared position, and the number of its actions.
+    began: (Instant, usize),
+    /// The turns that have had an effect.
+    turns: Vec<Turn>,
+    /// The position of the hold at which time waits.
+    hold: Option<usize>,
+    /// The entry of each confirmed item, as the logs had it at the answer.
+    entries: BTreeMap<i64, (LogIndex, Term)>,
+    confirmed: Option<i64>,
+    harm: Option<Harm>,
+}
+
+impl<'a> Attempt<'a> {
+    /// Prepares the position of a dare.
+    ///
+    /// # Errors
+    /// The lesson is no dare, its script does not switch exactly one rule off, or the run contradicts a line.
+    pub fn new(lesson: &'a Lesson, seed: u64) -> Result<Attempt<'a>, LessonError> {
+        let (step, dare) = (&lesson.steps[0], lesson.dare());
+        let dare = dare.ok_or_else(|| LessonError::at(step.line, "this challenge has no line “moves:”"))?;
+        let mut stage = Simulation::new(&Setup {
+            seed,
+            ..lesson.setup.clone()
+        });
+        let names = play(lesson, &mut stage)?.names;
+        if lesson.setup.rules != Rules::default() || stage.moment().rules().ablated().len() != 1 {
+            let why = "the script before a line “moves:” must switch one rule off, with “do: switch off the rule …”";
+            return Err(LessonError::at(step.line, why));
+        }
+        stage.mark();
+        let mut attempt = Attempt {
+            step,
+            dare,
+            judge: Judge::new(step, &stage.moment(), names),
+            began: (stage.now(), stage.actions().len()),
+            stage,
+            turns: Vec::new(),
+            hold: None,
+            entries: BTreeMap::new(),
+            confirmed: None,
+            harm: None,
+        };
+        attempt.hold = attempt.holds().iter().position(|holds| *holds);
+        Ok(attempt)
+    }
+
+    /// Plays the solution of the file. Each `do:` is a move, and each `wait:` waits from stop to stop.
+    ///
+    /// # Errors
+    /// A line names nothing, or a condition holds at no stop.
+    pub fn solved(lesson: &'a Lesson, seed: u64) -> Result<Attempt<'a>, LessonError> {
+        let mut attempt = Attempt::new(lesson, seed)?;
+        let solution = attempt.step.task.iter().filter_map(|task| task.solution.as_ref());
+        for (line, instruction) in solution.flat_map(|(_, script)| script) {
+            let wrong = |why: &str| Err(LessonError::at(*line, why));
+            match instruction {
+                Instruction::Do(phrase) => {
+                    let Value::Actions(actions) = phrase.value(&attempt.stage.moment(), &attempt.judge.names) else {
+                        return wrong("this names something that does not exist or is impossible at this stop");
+                    };
+                    if !attempt.take(Turn::Move(actions)) {
+                        return wrong("this move has no effect, or comes after the last one");
+                    }
+                }
+                Instruction::Wait(condition) => {
+                    while !condition.is_true(&attempt.stage.moment(), &attempt.judge.names) {
+                        if !attempt.take(Turn::Wait) {
+                            return wrong("this condition holds at no stop");
+                        }
+                    }
+                }
+                _ => return wrong("the solution of a challenge with “moves:” has only lines “do:” and “wait:”"),
+            }
+        }
+        Ok(attempt)
+    }
+
+    /// Repeats stored moves, as far as each falls on a stop.
+    pub fn restore(&mut self, moves: &[(Instant, UserAction)]) {
+        for actions in moves.chunk_by(|one, next| one.0 == next.0) {
+            while self.next_move_at() < actions[0].0 && self.take(Turn::Wait) {}
+            if self.next_move_at() != actions[0].0 {
+                return;
+            }
+            self.take(Turn::Move(actions.iter().map(|(_, action)| action.clone()).collect()));
+        }
+    }
+
+    /// Takes a turn, and runs to the next stop. Reports whether it did: not after a win, beyond the limits, or for a move that changes nothing.
+    pub fn take(&mut self, mut turn: Turn) -> bool {
+        if self.is_won() || self.turns.len() >= TURNS_MAX {
+            return false;
+        }
+        let mut may_stay = false;
+        if let Turn::Move(actions) = &mut turn {
+            actions.retain(|action| !is_idle(action, &self.stage.moment()));
+            if actions.is_empty() || self.move_count() >= self.dare.moves_max {
+                return false;
+            }
+            // The picture of the stop must not contain the move.
+            self.stage.skip_to(self.next_move_at());
+            may_stay = !actions.iter().any(begins_something);
+            actions.retain(|action| self.stage.act(action).is_ok());
+        }
+        self.stage.mark();
+        self.turns.push(turn);
+        self.run_to_stop(may_stay);
+        true
+    }
+
+    /// Returns the turns that have had an effect.
+    pub fn turns(&self) -> &[Turn] {
+        &self.turns
+    }
+
+    /// Returns the actions of the moves.
+    pub fn moves(&self) -> &[(Instant, UserAction)] {
+        &self.stage.actions()[self.began.1..]
+    }
+
+    /// Counts the moves.
+    pub fn move_count(&self) -> u32 {
+        self.turns.iter().filter(|turn| **turn != Turn::Wait).count() as u32
+    }
+
+    /// Returns the instant at which time waits.
+    pub fn stands_at(&self) -> Instant {
+        self.stage.now()
+    }
+
+    /// Reports whether the goal is reached.
+    pub fn is_won(&self) -> bool {
+        self.judge.solved_at.is_some()
+    }
+
+    /// Returns the judge of the task, with the position in its view.
+    pub fn judge(&self) -> Judge {
+        let (mut judge, moment) = (self.judge.clone(), self.stage.moment());
+        let fill = |caption: &crate::sentence::Caption| caption.fill(&moment, &self.judge.names).0;
+        let hints = self.dare.hints.iter().map(fill);
+        let lost = self.harm.and_then(|harm| match harm {
+            Harm::Lost(item) => Some(item),
+            _ => None,
+        });
+        judge.view.dare = Some(DareView {
+            rule: moment.rules().ablated()[0],
+            began: self.began.0,
+            stands_at: self.stands_at(),
+            prompt: self.hold.map(|hold| fill(&self.dare.holds[hold].0)),
+            moves_max: self.dare.moves_max,
+            hints: hints.chain(judge.view.hint.clone()).collect(),
+            confirmed: lost.or(self.confirmed),
+            harm: self.harm,
+            lost_entry: lost.and_then(|item| self.entries.get(&item).copied()),
+            is_solution: false,
+        });
+        judge
+    }
+
+    /// Repeats the position and the moves with all rules, and returns the first harm.
+    pub fn harm_with_rule(&self, setup: &Setup) -> Option<Harm> {
+        let mut twin = Simulation::new(setup);
+        let mut actions: TimedActions = self.stage.actions().to_vec();
+        actions.retain(|(_, action)| !matches!(action, UserAction::SetRules(_)));
+        let mut actions = actions.into_iter().peekable();
+        loop {
+            if let Some(harm) = twin.moment().harm() {
+                return Some(harm);
+            }
+            if let Some((_, action)) = actions.next_if(|(at, _)| *at <= twin.now()) {
+                twin.act(&action).ok()?;
+            } else if !twin.advance(
+                actions
+                    .peek()
+                    .map_or(self.stands_at() + WATCHED_WITH_RULE, |(at, _)| *at),
+            ) {
+                return None;
+            }
+        }
+    }
+
+    fn next_move_at(&self) -> Instant {
+        self.stage.now() + Duration(1)
+    }
+
+    fn holds(&self) -> Vec<bool> {
+        let moment = self.stage.moment();
+        let holds = self.dare.holds.iter();
+        holds
+            .map(|(_, condition)| condition.is_true(&moment, &self.judge.names))
+            .collect()
+    }
+
+    /// With `may_stay`, a hold that is true already counts as the next stop.
+    fn run_to_stop(&mut self, may_stay: bool) {
+        let last = self.stage.now() + TURN_MAX;
+        let mut were_true = Vec::from_iter(self.holds().into_iter().map(|holds| holds && !may_stay));
+        let (mut state, mut changed_at) = (State::of(&self.stage.moment()), self.stage.now());
+        loop {
+            self.observe();
+            if self.is_won() {
+                self.hold = None;
+                return self.show_harm();
+            }
+            let are_true = self.holds();
+            self.hold = (0..are_true.len()).find(|hold| are_true[*hold] && !were_true[*hold]);
+            if self.hold.is_some() || !self.stage.advance(last.min(changed_at + CALM)) {
+                return;
+            }
+            were_true = are_true;
+            let next = State::of(&self.stage.moment());
+            if next != state {
+                (state, changed_at) = (next, self.stage.now());
+            }
+        }
+    }
+
+    fn observe(&mut self) {
+        let moment = self.stage.moment();
+        self.judge.observe(self.step, &moment);
+        let is_new = |call: &&crate::moment::Call| matches!(call.ended, Some((at, Some(Ok(_)))) if at == moment.at);
+        for call in moment.past.calls.iter().filter(is_new) {
+            if let Operation::Write(write) = &call.operation
+                && let Some((_, &[item, ..])) = write.pushes()
+            {
+                self.confirmed = Some(item);
+                self.entries
+                    .extend(last_entry_with(write, &moment).map(|entry| (item, entry)));
+            }
+        }
+    }
+
+    /// Lets the run go on for a moment, unless the harm ends.
+    fn show_harm(&mut self) {
+        let until = self.stage.now() + AFTER_HARM;
+        self.harm = self.stage.moment().harm();
+        while self.stage.moment().harm() == self.harm && self.stage.advance(until) {}
+    }
+}
+
+/// What must stay the same for the cluster to count as calm. A candidate without a majority raises its term for ever, so terms are no part of it.
+#[derive(PartialEq)]
+struct State {
+    nodes: Vec<Option<(Role, [LogIndex; 3])>>,
+    ended_calls: usize,
+}
+
+impl State {
+    fn of(moment: &Moment) -> State {
+        let nodes = moment.members.iter().map(|member| {
+            let view = member.view().filter(|_| member.runs)?;
+            Some((view.role, [view.last_index(), view.durable_index, view.commit_index]))
+        });
+        State {
+            nodes: nodes.collect(),
+            ended_calls: moment.past.calls.iter().filter(|call| call.ended.is_some()).count(),
+        }
+    }
+}
+
+/// Reports whether an action would change nothing, like the crash of a node that is down.
+fn is_idle(action: &UserAction, moment: &Moment) -> bool {
+    let runs = |id| moment.member(id).is_some_and(|member| member.runs);
+    match *action {
+        UserAction::Crash(id) | UserAction::FireTimer(id) => !runs(id),
+        UserAction::Start(id) => runs(id),
+        UserAction::SetLink { from, to, settings } => {
+            (moment.member(from)).is_some_and(|member| member.reaches(to) != settings.cut)
+        }
+        _ => false,
+    }
+}
+
+/// Reports whether an action is only worth something if time runs.
+fn begins_something(action: &UserAction) -> bool {
+    matches!(
+        action,
+        UserAction::FireTimer(_) | UserAction::Submit(_) | UserAction::Simulate(SimulatedFault::Call(..))
+    )
+}
+
+/// Returns the last entry with this write that a node knows to be committed.
+fn last_entry_with(write: &ftqueue::Write, moment: &Moment) -> Option<(LogIndex, Term)> {
+    let views = moment.members.iter().filter_map(|member| member.view());
+    let found = views.filter_map(|view| {
+        (1..=view.commit_index.0).rev().map(LogIndex).find_map(|index| {
+            let entry = view.entry(index)?;
+            let has_it = matches!(&entry.payload, Payload::Command(Command::Write { write: own, .. }) if own == write);
+            has_it.then_some((index, entry.term))
+        })
+    });
+    found.max()
+}

@@ -1,0 +1,38 @@
+//! Hurries through a push or an election that a person has already seen twice.
+//!
+//! The stage shows the heading while such an episode runs, and then only its last sentence. The story has all sentences, so the list and
+//! *Replay* have them, too. From the first unusual sentence on, the episode is told in full.
+
+use story::{Place, Reader};
+
+use super::{Player, SlowMotion, Surroundings};
+
+impl<S: Surroundings> Player<'_, S> {
+    /// Moves the reader through a known episode. Reports whether that episode still runs, so that no sentence must be read now.
+    pub(super) fn hurry_known(self, slow: &mut SlowMotion) -> bool {
+        let (story, place) = (self.page.live_story(), slow.reader.place());
+        let is_known = |episode: &&story::Episode| slow.may_hurry && story.is_known(episode);
+        let Some(episode) = story.episode(place.episode).filter(is_known) else {
+            return false;
+        };
+        let all = &episode.sentences;
+        // A person who stops time wants to read.
+        let is_stopped = self.page.is_stopped() || slow.stops_at_sentence;
+        let (told, goes_on) = match all.get(episode.usual_sentences()) {
+            Some(unusual) => (all.iter().take_while(|told| told.at < unusual.at).count(), false),
+            None if is_stopped || episode.ended.is_some() => (all.len(), false),
+            None => (0, true),
+        };
+        // The last messages of a usual episode land at the quick pace, too.
+        let is_usual_end = told == all.len() && !is_stopped;
+        slow.pacer = slow
+            .pacer
+            .hurrying(goes_on || is_usual_end || self.hurried_ms().is_some());
+        slow.may_hurry = goes_on;
+        if told > place.told {
+            slow.reader = Reader::new(Place { told, ..place });
+            self.page.touch();
+        }
+        goes_on
+    }
+}

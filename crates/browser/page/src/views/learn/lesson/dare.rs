@@ -1,0 +1,184 @@
+//! The text and the buttons of a dare: its position, the moves so far, the choice of a timer, hints, and what follows a win.
+
+use leptos::prelude::*;
+use page_protocol::{DARES, DareView, LearnRequest, LessonView};
+use raft_core::{NodeId, Role};
+use story::cluster::Node;
+use trace::UserAction;
+
+use super::{awaits_goal, lesson_flag, lesson_text, paragraph, send, with_lesson};
+use crate::control::app::{App, app};
+use crate::control::browser;
+use crate::control::learn::learning;
+use crate::state::learn::moves::{Move, moves};
+use crate::state::stage::player::Command;
+use crate::views::asking::question_views;
+use crate::views::common::widgets::{Item, act, current, flag, item, list, pressed, text};
+
+thread_local! {
+    /// The name of a dare, and how many of its hints a person has asked for.
+    static HINTS: ArcRwSignal<(String, usize)> = ArcRwSignal::default();
+}
+
+/// Returns the parts of the panel's body.
+pub(super) fn parts(view: &LessonView, dare: &DareView) -> Vec<Item> {
+    let task = view.task.iter().filter(|_| !is_won(view));
+    let mut parts = Vec::from_iter(task.map(|task| paragraph(0, "asked", &task.text)));
+    parts.push(item("moves".to_owned(), || view! { {move_list()}{timer_choice()} }));
+    let hints = dare.hints.iter().take(shown_hints(view)).filter(|_| !is_won(view));
+    parts.extend(hints.map(|hint| paragraph(0, "because hint", hint)));
+    parts
+}
+
+fn is_won(view: &LessonView) -> bool {
+    view.dare().is_some() && !awaits_goal(view)
+}
+
+fn shown_hints(view: &LessonView) -> usize {
+    HINTS.with(|hints| hints.with(|(name, count)| if *name == view.name { *count } else { 0 }))
+}
+
+fn move_list() -> impl IntoView {
+    let all = Memo::new(|_| {
+        let app = app();
+        app.signals.story.track();
+        app.signals.version.track();
+        let began = with_lesson(|view| Some(view.dare().filter(|_| !view.is_elsewhere)?.began));
+        began.map_or_else(Vec::new, |began| moves(&app.shown_story(), began, app.shown_place()))
+    });
+    let line = move |(position, made): (usize, &Move)| {
+        let (heading, (place, at)) = (made.heading.clone(), made.start);
+        item(format!("{position} {} {heading} {place:?}", at.0), move || {
+            let turns = list(Box::new(move || {
+                let turns = current(all)
+                    .into_iter()
+                    .skip(position)
+                    .take(1)
+                    .flat_map(|made| made.turns);
+                let turn = |(number, turn): (usize, String)| {
+                    item(format!("{number} {turn}"), move || view! { " "<span>{turn}</span> })
+                };
+                turns.enumerate().map(turn).collect()
+            }));
+            let is_shown = move || current(all).get(position).is_some_and(|made| made.is_shown);
+            view! {
+                <li class=text(move |_| if is_shown() { "shown" } else { "" }.to_owned())>
+                    <button title="Show this instant" data-at=at.0.to_string() on:click=act(move || app().command(Command::GoTo(place, at)))>
+                        <b>{heading}</b>{turns}
+                    </button>
+                </li>
+            }
+        })
+    };
+    let lines = list(Box::new(move || current(all).iter().enumerate().map(line).collect()));
+    view! { <div class="episode moves"><ol aria-label="Your moves">{lines}</ol></div> }
+}
+
+/// Returns the nodes whose timers a person can choose from, if time waits and no node leads.
+fn waiting_nodes(app: &App) -> Vec<NodeId> {
+    let cluster = app.shown();
+    let is_due = app.dare_at_stop().is_some_and(|dare| dare.harm.is_none())
+        && cluster.nodes().all(|node| node.role() != Some(Role::Leader));
+    let running = cluster.nodes().filter(|node| is_due && Node::is_up(node));
+    running.map(|node| node.id).collect()
+}
+
+fn timer_choice() -> impl IntoView {
+    let nodes = Memo::new(|_| {
+        app().signals.version.track();
+        waiting_nodes(&app())
+    });
+    Effect::new(move || {
+        if !current(nodes).is_empty() {
+            browser::after(0, show_end_of_text);
+        }
+    });
+    let button = |id: NodeId| {
+        item(id.to_string(), move || {
+            view! {
+                <button data-timer=id.0.to_string() data-next="[data-do=slow-pause]" aria-label=format!("Fire the timer of {id}")
+                    on:click=act(move || app().act(UserAction::FireTimer(id)))>{id.0.to_string()}</button>
+            }
+        })
+    };
+    view! {
+        <div class="timer-choice" hidden=flag(move |_| current(nodes).is_empty())>
+            <span>"Whose timer runs out first?"</span>{list(Box::new(move || current(nodes).into_iter().map(button).collect()))}
+        </div>
+    }
+}
+
+/// Scrolls the text of the panel, but never the page: the ring must stay in view.
+fn show_end_of_text() {
+    if let Some(body) = browser::find(".lesson-body") {
+        body.set_scroll_top(body.scroll_height());
+    }
+}
+
+/// Returns the line that counts the moves and the rules that are done.
+pub(super) fn progress() -> impl IntoView {
+    let done = Memo::new(|before: Option<&Vec<bool>>| {
+        with_lesson(|view| match before {
+            // The recorder knows of a win before the stage has shown it.
+            Some(before) if view.dare().is_some_and(|dare| dare.harm.is_some()) && !is_won(view) => before.clone(),
+            _ => Vec::from_iter(DARES.map(|(_, name)| learning::bookmark(name).best.is_some())),
+        })
+    });
+    let dots = (1..).zip(DARES).map(|(number, (rule, _))| {
+        let class = text(move |_| {
+            let is_done = current(done).get(number - 1) == Some(&true);
+            if is_done { "done" } else { "" }.to_owned()
+        });
+        let is_open = lesson_text(move |view| pressed(view.dare().is_some_and(|dare| dare.rule == rule)));
+        view! { <button class=class aria-label=format!("Rule {number}") aria-current=is_open on:click=act(move || app().open_dare(rule))></button> }
+    });
+    let count = text(move |_| {
+        let count = current(done).into_iter().filter(|is_done| *is_done).count();
+        format!("{count} of {} rules done.", DARES.len())
+    });
+    view! {
+        <p class="dare-progress" hidden=lesson_flag(|view| view.dare().is_none())>
+            <span class="dots">{dots.collect_view()}</span><span>{count}</span>" "<span>"Your own cluster is unharmed."</span>
+        </p>
+    }
+}
+
+/// Returns how many moves are made, for the head of the panel.
+pub(super) fn move_count(view: &LessonView) -> Option<String> {
+    let (dare, score) = view.dare().zip(view.task.as_ref()?.score.as_ref())?;
+    Some(format!("{} of {} moves", score.actions, dare.moves_max))
+}
+
+/// The buttons below the text.
+#[component]
+pub(super) fn DareFoot() -> impl IntoView {
+    let is_solution = |view: &LessonView| view.dare().is_some_and(|dare| dare.is_solution);
+    let plays = |view: &LessonView| !is_won(view) && !view.is_elsewhere;
+    let has_ended = |view: &LessonView| is_won(view) && !view.is_elsewhere;
+    let can_undo = |view: &LessonView| (view.task.iter().flat_map(|task| &task.score)).any(|score| score.can_undo);
+    let has_hint = |view: &LessonView| view.dare().is_some_and(|dare| shown_hints(view) < dare.hints.len());
+    let hint = act(|| {
+        let next = untrack(|| with_lesson(|view| (view.name.clone(), shown_hints(view) + 1)));
+        HINTS.with(|hints| hints.set(next));
+        browser::after(0, show_end_of_text);
+    });
+    let next = act(|| app().open_next_dare(untrack(|| with_lesson(|view| Some(view.dare()?.rule)))));
+    view! {
+        <div class="lesson-foot dare-foot" hidden=lesson_flag(|view| view.dare().is_none())>
+            <button data-do="dare-undo" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
+                data-next="[data-do=dare-compare]" on:click=send(LearnRequest::Undo)>"Undo"</button>
+            <button data-do="dare-hint" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
+                data-next="[data-do=dare-compare]" on:click=hint>"Hint"</button>
+            <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
+                on:click=send(LearnRequest::ShowSolution)>"Show me"</button>
+            <button data-do="dare-compare" class="on" aria-haspopup="dialog" hidden=lesson_flag(move |view| !has_ended(view))
+                on:click=act(|| question_views::call(|views| (views.compare_dare)()))>"The same moves with the rule"</button>
+            <button data-do="dare-link" hidden=lesson_flag(move |view| !has_ended(view))
+                on:click=act(|| question_views::call(|views| (views.copy_dare_link)()))>"Copy link"</button>
+            <button data-do="dare-try" hidden=lesson_flag(move |view| !has_ended(view) || !is_solution(view)) data-next="[data-do=dare-hint]"
+                on:click=send(LearnRequest::Restart)>"Try it yourself"</button>
+            <button data-do="dare-next" hidden=lesson_flag(move |view| !has_ended(view) || is_solution(view)) on:click=next>"Next rule"</button>
+            <button data-do="dare-return" class="on" hidden=lesson_flag(|view| !view.is_elsewhere) on:click=send(LearnRequest::Go(0))>"Return to step"</button>
+        </div>
+    }
+}

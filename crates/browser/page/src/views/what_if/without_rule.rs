@@ -1,0 +1,62 @@
+//! Leads from a rule to a run without it, and from a won dare back to the same moves with its rule.
+
+use leptos::prelude::*;
+use page_protocol::dare_without;
+use raft_core::Rule;
+use story::requests::Passage;
+use story::what_if::Change;
+
+use super::side_by_side;
+use crate::control::app::app;
+use crate::control::browser;
+use crate::control::learn::learning::learning;
+use crate::control::what_if::episodes::Episodes;
+use crate::views::common::widgets::act;
+use crate::views::share::episode_link;
+
+/// Returns the button that takes a rule away: in its dare if it has one, and else in a what-if of the shown episode.
+pub(crate) fn button(rule: Rule) -> AnyView {
+    if dare_without(rule).is_some() {
+        view! { <button data-do="take-rule" on:click=act(move || app().open_dare(rule))>"Take this rule away"</button> }
+            .into_any()
+    } else {
+        let play = act(move || browser::spawn(async move { app().report(play_without(rule).await) }));
+        view! { <button data-do="without-rule" aria-haspopup="dialog" on:click=play>"What if Raft lacked this rule?"</button> }.into_any()
+    }
+}
+
+async fn play_without(rule: Rule) -> Result<(), String> {
+    let episodes = Episodes::of_shown_run().await?;
+    if episodes.all[episodes.shown].ended.is_none() {
+        return Err("This episode has not ended yet. Let it go on, or choose an earlier one.".to_owned());
+    }
+    if let Some(passage) = episodes.passage(episodes.with_consequence(episodes.shown)) {
+        side_by_side::open(passage, Change::Without(rule)).await;
+    }
+    Ok(())
+}
+
+/// Plays the moves of the shown dare beside the same moves with its rule.
+pub(crate) fn compare_dare() {
+    browser::spawn(async {
+        if let Some((passage, change)) = moves_of_dare().await {
+            side_by_side::open(passage, change).await;
+        }
+    });
+}
+
+/// Copies the link to that comparison.
+pub(crate) fn copy_dare_link() {
+    browser::spawn(async {
+        if let Some((passage, change)) = moves_of_dare().await {
+            episode_link::open_for(passage, change, side_by_side::question(change).await);
+        }
+    });
+}
+
+async fn moves_of_dare() -> Option<(Passage, Change)> {
+    let dare = (learning().lesson).with_untracked(|view| view.as_ref()?.dare().cloned())?;
+    let episodes = Episodes::of_shown_run().await.map_err(|why| app().notify(why)).ok()?;
+    let passage = Passage::after(episodes.run, &episodes.all, dare.began, dare.stands_at)?;
+    Some((passage, Change::With(dare.rule)))
+}

@@ -1,0 +1,259 @@
+//! The five dares, from the moves of a visitor to the comparison with the rule and its link.
+
+use node::codec::decode;
+use page::state::learn::moves::moves;
+use page_protocol::{DARES, DareView, Harm, LearnRequest, LessonFile, ToRecorder};
+use raft_core::{NodeId, Rule};
+use story::requests::{EpisodeRequest as Ask, Pair, Passage};
+use story::what_if::Change;
+use story::{Claim, ToldRun};
+use trace::{SimulatedFault, UserAction};
+
+use crate::sharing::{link, reader, story};
+use crate::tab::Tab;
+use crate::told_lessons::learn;
+use crate::told_runs::{checked_story, look_at, tab, text};
+
+fn file(rule: Rule, seed: u64) -> LessonFile {
+    let name = page_protocol::dare_without(rule).unwrap();
+    let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts/en/lessons")).unwrap();
+    let mut paths = folder.map(|entry| entry.unwrap().path());
+    let path = paths.find(|path| path.to_str().unwrap().ends_with(&format!("-{name}.txt")));
+    LessonFile {
+        name: name.to_owned(),
+        text: format!("seed: {seed}\n{}", std::fs::read_to_string(path.unwrap()).unwrap()),
+        translation: None,
+    }
+}
+
+fn open(rule: Rule, seed: u64) -> Tab {
+    let mut tab = tab();
+    learn(&mut tab, LearnRequest::Open(file(rule, seed), Default::default()));
+    tab
+}
+
+fn dare(tab: &Tab) -> DareView {
+    tab.lesson.dare().unwrap().clone()
+}
+
+/// Makes moves, each written as the page would send it, and returns the harm after the last.
+fn play(tab: &mut Tab, moves: &[&str]) -> Option<Harm> {
+    for line in moves {
+        let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
+        let ids = || rest.split(' ').map(|id| NodeId(id.parse().unwrap()));
+        let links = |cut: bool| {
+            let (near, all) = (Vec::from_iter(ids()), || (1..=5).map(NodeId));
+            let pairs = all().flat_map(|from| all().map(move |to| (from, to)));
+            let settings = netem::LinkSettings {
+                cut,
+                ..Default::default()
+            };
+            let across = pairs.filter(|(from, to)| near.contains(from) != near.contains(to));
+            Vec::from_iter(across.map(|(from, to)| UserAction::SetLink { from, to, settings }))
+        };
+        let request = match verb {
+            "wait" => LearnRequest::RunOn,
+            "crash" => LearnRequest::Move(ids().map(UserAction::Crash).collect()),
+            "start" => LearnRequest::Move(ids().map(UserAction::Start).collect()),
+            "fire" => LearnRequest::Move(ids().map(UserAction::FireTimer).collect()),
+            "cut" | "repair" => LearnRequest::Move(links(verb == "cut")),
+            // A call begins with the node beside which the person stands.
+            beside => {
+                let call = SimulatedFault::Call(NodeId(beside.parse().unwrap()), None, rest.parse().unwrap());
+                LearnRequest::Move(vec![UserAction::Simulate(call)])
+            }
+        };
+        assert_eq!(dare(tab).harm, None, "won before “{line}”");
+        learn(tab, request);
+    }
+    dare(tab).harm
+}
+
+/// Returns what the two sides of the comparison say at each step.
+fn steps(pair: &Pair, change: Change) -> [Vec<String>; 2] {
+    let said = |(claim, _): &(Option<Claim>, _)| {
+        claim
+            .as_ref()
+            .map_or_else(|| change.sentence().unwrap(), Claim::to_string)
+    };
+    [0, 1].map(|side| pair.tracks[side].iter().map(said).collect())
+}
+
+#[test]
+fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_in_a_link() {
+    for ((rule, name), seed) in DARES
+        .into_iter()
+        .flat_map(|dare| (1..=sweep::size(1, 21)).map(move |seed| (dare, seed)))
+    {
+        let mut tab = open(rule, seed);
+        assert_eq!((dare(&tab).rule, dare(&tab).harm), (rule, None), "{name}");
+        learn(&mut tab, LearnRequest::ShowSolution);
+        let (won, told) = (dare(&tab), checked_story(&mut tab));
+        assert!(won.harm.is_some() && won.is_solution, "{name}, seed {seed}");
+        assert_eq!(
+            told.until, won.stands_at,
+            "{name}: the story goes on beyond the violation"
+        );
+        assert_eq!(
+            tab.lesson.bookmark.best, None,
+            "{name}: a shown solution is not the visitor's"
+        );
+
+        let passage = Passage::after(told.run, &told.episodes, won.began, won.stands_at).unwrap();
+        let change = Change::With(rule);
+        let pair: Pair = decode(&tab.ask(&Ask::Compare(passage.clone(), change))).unwrap();
+        let ([without, with], stop) = (steps(&pair, change), pair.stop.unwrap());
+        let context = format!("{name}, seed {seed}: {without:#?} {with:#?}");
+        if seed == 1 {
+            println!("{}\n{stop} {context}", text(&told));
+        }
+        assert_eq!(
+            (pair.ending.real.harm, pair.ending.other.harm),
+            (won.harm, None),
+            "{context}"
+        );
+        assert_eq!(
+            pair.ending.differences()[0],
+            "With the rule, the same moves do no harm.",
+            "{context}"
+        );
+        assert!(with[stop].starts_with("The rule says no"), "{context}");
+        // At that step, the run without the rule does what the rule is there to prevent.
+        let decided = if rule == Rule::CompareLogsBeforeVoting {
+            "becomes leader"
+        } else {
+            "7"
+        };
+        assert!(without[stop].contains(decided), "{context}");
+
+        let mut other = reader(&link(&mut tab, &passage, Some(change)));
+        let linked: Option<(Passage, Change)> = decode(&other.ask(&Ask::Linked)).unwrap();
+        let (passage, change) = linked.unwrap();
+        let again: Pair = decode(&other.ask(&Ask::Compare(passage, change))).unwrap();
+        assert_eq!((again.stop, &again.ending), (pair.stop, &pair.ending), "{context}");
+        assert_eq!(steps(&again, change)[1], with, "{name}, seed {seed}");
+        assert!(
+            steps(&again, change)[0].starts_with(&without[..=stop]),
+            "{context} {:#?}",
+            steps(&again, change)[0]
+        );
+    }
+}
+
+#[test]
+fn other_solutions_count() {
+    let (lost, twice) = (Some(Harm::Lost(7)), |item| Some(Harm::Twice { item, pushed: 1 }));
+    let cases: [(Rule, &[&str], _); 8] = [
+        (Rule::FullMajority, &["cut 3 4", "3 push 1 7", "1 push 1 19"], lost),
+        (Rule::FullMajority, &["cut 3 4", "3 pop 1", "1 pop 1"], twice(42)),
+        (
+            Rule::FullMajority,
+            &["cut 3 4", "3 push 1 7", "3 qsize 1", "1 push 1 19"],
+            lost,
+        ),
+        (
+            Rule::DeduplicateInMachine,
+            &["3 push 1 5", "wait", "wait", "3 push 1 7", "crash 3"],
+            twice(7),
+        ),
+        (
+            Rule::CompareLogsBeforeVoting,
+            &["3 push 1 7", "start 4", "crash 3", "fire 4"],
+            lost,
+        ),
+        (
+            Rule::WaitForFsync,
+            &["1 push 1 7", "crash 1", "crash 2", "start 1", "start 2", "fire 2"],
+            lost,
+        ),
+        (
+            Rule::WaitForFsync,
+            &["1 push 1 7", "crash 3", "crash 2", "crash 1", "start 1 2 3", "wait"],
+            lost,
+        ),
+        (
+            Rule::CommitOwnTermOnly,
+            &[
+                "repair 1 2",
+                "fire 1",
+                "crash 2",
+                "crash 1",
+                "start 2",
+                "start 4",
+                "start 5",
+                "fire 5",
+                "fire 5",
+            ],
+            lost,
+        ),
+    ];
+    for (rule, moves, harm) in cases {
+        let mut tab = open(rule, 1);
+        assert_eq!(play(&mut tab, moves), harm, "{moves:?}: {}", text(&story(&mut tab)));
+        assert!(tab.lesson.bookmark.best.is_some(), "{moves:?}");
+    }
+}
+
+#[test]
+fn followers_that_know_of_the_commit_protect_the_item_and_the_story_says_so() {
+    let mut tab = open(Rule::CompareLogsBeforeVoting, 1);
+    let moves = ["3 push 1 7", "wait", "crash 3", "start 4", "fire 4", "wait", "wait"];
+    assert_eq!(play(&mut tab, &moves), None);
+    let told = text(&checked_story(&mut tab));
+    assert!(
+        told.contains("ignores Node 4: it knows that its own entry is committed."),
+        "{told}"
+    );
+}
+
+#[test]
+fn a_move_counts_at_the_stop_whichever_instant_is_shown_and_survives_a_reload() {
+    let (rule, all) = (
+        Rule::CompareLogsBeforeVoting,
+        ["3 push 1 7", "crash 3", "start 4", "fire 4"],
+    );
+    let (mut calm, mut hasty) = (open(rule, 1), open(rule, 1));
+    play(&mut calm, &all);
+    for line in all {
+        let began = dare(&hasty).began;
+        look_at(&mut hasty, began);
+        // Node 2 runs, so this changes nothing, and costs no move.
+        play(&mut hasty, &["start 2", line]);
+    }
+    assert_eq!(hasty.lesson.bookmark.attempt, calm.lesson.bookmark.attempt);
+
+    let mut later = tab();
+    later.send(ToRecorder::Learn(LearnRequest::Open(
+        file(rule, 1),
+        calm.lesson.bookmark.clone(),
+    )));
+    assert_eq!(dare(&later), dare(&calm));
+    let told: ToldRun = story(&mut later);
+    let whole = told.after(&Default::default(), &Default::default()).story;
+    let lines = moves(&whole, dare(&later).began, whole.place_at(dare(&later).stands_at));
+    let headings = Vec::from_iter(lines.iter().map(|line| &*line.heading));
+    let expected = [
+        "You pushed 7",
+        "You crashed the leader",
+        "You started Node 4",
+        "You fired the timer of Node 4",
+    ];
+    assert_eq!(headings, expected);
+
+    learn(&mut later, LearnRequest::Undo);
+    assert_eq!((dare(&later).harm, later.lesson.bookmark.attempt.len()), (None, 3));
+}
+
+#[test]
+fn the_eleventh_move_is_refused_and_undo_brings_back_what_show_me_has_replaced() {
+    let mut tab = open(Rule::FullMajority, 1);
+    play(&mut tab, &["crash 1", "start 1"].repeat(5));
+    let own = dare(&tab);
+    play(&mut tab, &["crash 2"]);
+    let score = tab.lesson.task.as_ref().unwrap().score.clone().unwrap();
+    assert_eq!((score.actions, dare(&tab)), (10, own.clone()));
+    assert!(score.refusal.unwrap().contains("all moves"));
+    learn(&mut tab, LearnRequest::ShowSolution);
+    learn(&mut tab, LearnRequest::Undo);
+    assert_eq!(dare(&tab), own);
+}
