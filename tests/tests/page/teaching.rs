@@ -37,7 +37,14 @@ fn a_written_lesson_survives_a_reload_and_its_link_is_answered_elsewhere() {
 
         page.reload();
         wait_for(page, ".draft-steps", "A crash");
-        page.eval("navigator.clipboard.writeText = async text => { window.copied = new URL(text).hash; }");
+        // Like Safari, this clipboard can be written only during a click.
+        page.eval(
+            "navigator.clipboard.writeText = () => Promise.reject(new Error('too late'));
+             navigator.clipboard.write = async ([item]) => {
+               if (window.event?.type !== 'click') throw new Error('too late');
+               window.copied = new URL(await (await item.getType('text/plain')).text()).hash;
+             };",
+        );
         page.click("[data-do=draft-link]");
         hash = eventually(30.0, "the link", || {
             page.eval("return window.copied ?? null").as_str().map(str::to_owned)

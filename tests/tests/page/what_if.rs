@@ -20,6 +20,7 @@ pub(crate) fn link_to_last_episode(page: &Page) -> String {
     page.click("#files summary");
     page.click("[data-do=copy-link]");
     says(page, "#link-dialog", "It plays one episode");
+    says(page, "#link-dialog", "works only on this computer");
     copied(page)
 }
 

@@ -211,15 +211,18 @@ fn the_present_is_not_live_while_time_stands_still(page: &Page) {
 /// A frame of another site may not use the clipboard, and has no address line.
 fn a_link_that_cannot_be_copied_is_shown(page: &Page) {
     recorder_is_there(page);
-    page.eval("navigator.clipboard.writeText = () => Promise.reject(new Error('not allowed'))");
+    page.eval("navigator.clipboard.write = navigator.clipboard.writeText = () => Promise.reject(new Error('no'))");
     presses(page, "make link");
     wait_until(10.0, "the selected link", || {
         let selected = page.eval(
             "const field = document.activeElement;
-             return field.ariaLabel === 'Link' && field.value.slice(field.selectionStart, field.selectionEnd) === location.href;",
+             const link = location.origin + location.pathname + location.hash;
+             return field.ariaLabel === 'Link' && field.value.slice(field.selectionStart, field.selectionEnd) === link;",
         );
         selected == true
     });
+    page.shows_within(10.0, ".notices", "works only on this computer");
+    // A browser that refuses the promise of a text gets the text itself.
     page.eval("navigator.clipboard.writeText = () => Promise.resolve()");
     presses(page, "make link");
     page.shows_within(10.0, ".notices", "in the address line and on the clipboard");

@@ -7,10 +7,13 @@
 //! let translator = Translator::new(Catalogue::parse(file).unwrap());
 //! assert_eq!(translator.text("Node 1: Voted for Node 3."), "Knoten 1: Hat Knoten 3 gewählt.");
 //! ```
+//!
+//! The page and the viewer share only this crate, so it also makes their links: see [`link::Link`].
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 mod catalogue;
+pub mod link;
 mod matcher;
 mod template;
 mod translator;

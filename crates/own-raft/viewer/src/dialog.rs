@@ -11,6 +11,7 @@ use std::cell::RefCell;
 
 use js_sys::{Array, Function, Uint8Array};
 use readers::{Files, PATTERNS_ENDING};
+use translation::link::{LENGTH_WITHOUT_WARNING, Link, Target};
 use translation::{Catalogue, Translator};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, Element, Event, HtmlDialogElement, HtmlElement, HtmlInputElement, MessageEvent, Url, Worker};
@@ -389,31 +390,33 @@ fn show_link(base64: Option<String>) {
             .say("These files are too large for a link. Send the files themselves.");
         return part(".link-line button:last-child").focus();
     };
-    let location = window().location();
-    let link = format!(
-        "{}{}{IN_LINK}{base64}",
-        location.origin().unwrap_or_default(),
-        location.pathname().unwrap_or_default()
-    );
-    let field = part(".link-line input").shown(true).set("value", &link);
+    let page = window().location().href().unwrap_or_default();
+    let link = Link::new(&page, Target::RaftLogs(&base64));
+    let field = part(".link-line input").shown(true).set("value", &link.address);
     field.focus();
     field.0.unchecked_ref::<HtmlInputElement>().select();
-    let length = link.len();
-    part(".link-line span")
-        .cleared()
-        .say(&format!("The link has {length} characters. Copy it from this field."));
+    say_of_link("Copy the link from this field.", &link);
     // Only a page with https has a clipboard.
     let clipboard = window().navigator().clipboard();
     if !clipboard.is_undefined() {
-        let written = wasm_bindgen_futures::JsFuture::from(clipboard.write_text(&link));
+        let written = wasm_bindgen_futures::JsFuture::from(clipboard.write_text(&link.address));
         wasm_bindgen_futures::spawn_local(async move {
             if written.await.is_ok() {
-                part(".link-line span")
-                    .cleared()
-                    .say(&format!("The link is copied. It has {length} characters."));
+                say_of_link("The link is copied.", &link);
             }
         });
     }
+}
+
+/// Shows a message about a link, with its length and its warnings.
+fn say_of_link(message: &str, link: &Link) {
+    let (mut text, length) = (message.to_owned(), link.address.len());
+    // The warning about a long link has its length.
+    if length <= LENGTH_WITHOUT_WARNING {
+        text.push(' ');
+        text.push_str(&format!("It has {length} characters."));
+    }
+    part(".link-line span").cleared().say(&link.with_warnings(&text));
 }
 
 /// Takes the files out of the address, so that a reload shows the cluster.

@@ -12,6 +12,7 @@
 //! - [`recording`]: messages to and from the recorder
 //! - [`recovery`]: a cluster that has lost too much data
 //! - [`rollback`]: rollbacks of the real cluster
+//! - [`sharing`]: links that a person passes on
 //! - [`slow_motion`]: the player of slow motion and replays
 //! - [`storage`]: the files of the cluster, and the space for them
 //! - [`time`]: virtual time
@@ -26,6 +27,7 @@ mod operations;
 mod recording;
 mod recovery;
 mod rollback;
+mod sharing;
 mod stage;
 mod storage;
 mod time;
@@ -61,8 +63,9 @@ use crate::state::settings::lateness::Lateness;
 use crate::state::stage::player::Motion;
 use frames::Frames;
 pub(crate) use operations::Caller;
-pub(crate) use recording::{LinkKind, copy_link, link, run_in};
+pub(crate) use recording::{LinkKind, link, run_in};
 use rollback::RollbackState;
+pub(crate) use sharing::{copy_link, link_to};
 use stage::narration::Narration;
 use storage::StorageWatch;
 pub(crate) use storage::{ask_a_person, delete_doomed};

@@ -5,6 +5,7 @@
 
 pub(crate) mod announcer;
 pub(crate) mod builds;
+pub(crate) mod clipboard;
 pub(crate) mod deferred;
 pub(crate) mod site_files;
 pub(crate) mod site_storage;
@@ -262,17 +263,6 @@ pub(crate) fn error_text(error: &JsValue) -> String {
     message
         .or_else(|| error.as_string())
         .unwrap_or_else(|| format!("{error:?}"))
-}
-
-/// Copies a text to the clipboard. Returns whether the browser allowed it.
-pub(crate) async fn copy(text: &str) -> bool {
-    let clipboard = get(&window().navigator(), "clipboard");
-    // Only pages with a secure connection have one.
-    if clipboard.is_undefined() {
-        return false;
-    }
-    let clipboard: web_sys::Clipboard = clipboard.unchecked_into();
-    JsFuture::from(clipboard.write_text(text)).await.is_ok()
 }
 
 /// Reports whether the page is part of another page, which then has the address line.

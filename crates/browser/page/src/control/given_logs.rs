@@ -4,10 +4,11 @@ use js_sys::Uint8Array;
 use leptos::prelude::*;
 use node::codec;
 use page_protocol::{LogCell, LogsReport, LogsRun, Question};
+use translation::link::{Link, Target};
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{Url, UrlSearchParams};
+use web_sys::UrlSearchParams;
 
-use super::app::app;
+use super::app::{app, link_to};
 use super::browser;
 use super::browser::site_storage::Store;
 use crate::state::given_logs::LogEdit;
@@ -105,17 +106,10 @@ impl GivenLogsEditor {
         });
     }
 
-    /// Returns the address of this page with these logs.
-    pub(crate) fn link(self) -> Option<String> {
+    /// Returns the link to these logs.
+    pub(crate) fn link(self) -> Option<Link> {
         let text = self.report.with(|report| Some(report.as_ref()?.given.to_string()))?;
-        let (address, fields) = (
-            Url::new(&browser::window().location().href().ok()?).ok()?,
-            UrlSearchParams::new().ok()?,
-        );
-        fields.set(KEY, &text.trim_end().replace(": ", ":"));
-        address.set_search("");
-        address.set_hash(&String::from(fields.to_string()).replace("%3A", ":").replace("%0A", ";"));
-        Some(address.href())
+        Some(link_to(Target::TypedLogs(&text)))
     }
 }
 

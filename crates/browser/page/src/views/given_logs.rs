@@ -9,7 +9,7 @@ use page_protocol::{LogsReport, LogsRun, Request};
 use super::common::widgets::{self, Flag, Text, act};
 use super::common::{dialog, log_terms};
 use crate::control::app::app;
-use crate::control::browser;
+use crate::control::browser::{self, clipboard};
 use crate::control::given_logs::{GivenLogsEditor, linked_in_address};
 use crate::control::learn::learning::learning;
 
@@ -94,12 +94,12 @@ fn run(wanted: LogsRun) {
 fn copy_link() {
     let Some(link) = untrack(|| setup().link()) else { return };
     browser::spawn(async move {
-        let outcome = if browser::copy(&link).await {
+        let outcome = if clipboard::copy(&link.address).await {
             "The link is on the clipboard."
         } else {
             "Copy the link from the field."
         };
-        setup().outcome.set(outcome.to_owned());
+        setup().outcome.set(link.with_warnings(outcome));
     });
 }
 
@@ -157,7 +157,7 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
                 </div>
             </div>
             <div class="dialog-buttons">
-                <input readonly aria-label="Link to these logs" prop:value=move || setup.link().filter(|_| !is_outdated()).unwrap_or_default() />
+                <input readonly aria-label="Link to these logs" prop:value=move || setup.link().filter(|_| !is_outdated()).unwrap_or_default().address />
                 <button disabled=unless(|_| !is_outdated()) on:click=act(copy_link)>"Copy link"</button>
                 <span role="status" class:silent=move || setup.outcome.read().is_empty()>{move || setup.outcome.get()}</span>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>

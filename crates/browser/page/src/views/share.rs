@@ -14,12 +14,11 @@ use super::asking::question_views::{self, QuestionViews};
 use super::common::menu;
 use super::common::widgets::{self, RequestButton, act};
 use crate::control::app::{app, run_in};
-use crate::control::browser;
+use crate::control::browser::{self, clipboard};
 use crate::control::learn::learning;
 
 /// The exports behind *More*: the kind, the name by which tests find the button, and the label.
-const PRODUCTS: [(ExportKind, &str, &str); 8] = [
-    (ExportKind::Link, "make link", "Link to this instant"),
+const PRODUCTS: [(ExportKind, &str, &str); 7] = [
     (ExportKind::JsonLines, "make jsonl", "JSON Lines"),
     (ExportKind::Shiviz, "make shiviz", "ShiViz"),
     (ExportKind::Chrome, "make chrome", "Chrome trace"),
@@ -46,6 +45,7 @@ pub(crate) fn Share() -> impl IntoView {
             <details><summary data-do="share-more">"More"</summary><div>
                 <button on:click=act(choose_file)>"Open a run…"</button>
                 <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
+                <button data-do="make link" on:click=act(link_to_instant)>"Link to this instant"</button>
                 {PRODUCTS.iter().map(|(product, name, label)| view! {
                     <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
                 }).collect_view()}
@@ -55,6 +55,12 @@ pub(crate) fn Share() -> impl IntoView {
             </div></details>
         </div></details>
     }
+}
+
+/// Asks the recorder for the link to the shown instant. The page copies it when it arrives.
+fn link_to_instant() {
+    clipboard::reserve();
+    app().request(Request::Export(ExportKind::Link));
 }
 
 /// Opens a dialog. At its end, the focus returns to *Share*, because the list is closed by then.

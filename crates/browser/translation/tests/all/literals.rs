@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 22] = [
+const SHOWN: [&str; 23] = [
+    "browser/translation/src/link/warnings.rs",
     "browser/page-protocol/src",
     "browser/page/src",
     "browser/story/src",
@@ -31,7 +32,8 @@ const SHOWN: [&str; 22] = [
     "simulator/sim/src/disk.rs",
 ];
 /// The same for the viewer, which has a catalogue of its own.
-const SHOWN_IN_VIEWER: [&str; 5] = [
+const SHOWN_IN_VIEWER: [&str; 6] = [
+    "browser/translation/src/link/warnings.rs",
     "own-raft/tester/src/translate.rs",
     "own-raft/viewer/src",
     "simulator/guarantee/src",

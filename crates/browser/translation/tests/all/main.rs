@@ -2,5 +2,6 @@
 
 mod catalogues;
 mod german;
+mod links;
 mod literals;
 mod matching;

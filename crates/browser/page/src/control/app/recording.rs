@@ -9,10 +9,11 @@ use std::rc::Rc;
 use story::cluster::Cluster;
 use story::journal::{Act, Author};
 use trace::ClientEvent;
+use translation::link::Target;
 use wasm_bindgen::prelude::*;
 use web_sys::MessagePort;
 
-use super::{App, app};
+use super::{App, app, copy_link, link_to};
 use crate::control::browser;
 use crate::control::browser::deferred::rejected;
 use crate::control::browser::site_storage::site_name;
@@ -219,8 +220,7 @@ impl App {
                     let state = state.unwrap_or(JsValue::TRUE);
                     let _ = history.replace_state_with_url(&state, "", Some(&format!("#run={base64}")));
                 }
-                let link = window.location().href().unwrap_or_default();
-                copy_link(link);
+                copy_link(link_to(Target::Run(&base64)));
             }
             FromRecorder::Answer { number, answer } => self.recorder.borrow_mut().receive_answer(number, answer),
             FromRecorder::Notice(text) => {
@@ -347,38 +347,6 @@ impl App {
         self.show_notice(Notice::with_reload(why.to_owned()));
     }
 }
-
-/// Copies a link, or has the person copy it.
-pub(crate) fn copy_link(link: String) {
-    browser::spawn(async move {
-        let app = app();
-        if !browser::copy(&link).await {
-            return app.signals.link_to_copy.set(link);
-        }
-        app.signals.link_to_copy.set(String::new());
-        let mut text = if browser::is_framed() || browser::window().location().href().as_ref() != Ok(&link) {
-            "The link is on the clipboard.".to_owned()
-        } else {
-            "The link is in the address line and on the clipboard.".to_owned()
-        };
-        if link.len() > LONG_LINK {
-            text.push_str(&format!(
-                " It has {} characters, and some chat apps cut it off. If so, use Share ▸ Save run.",
-                link.len()
-            ));
-        }
-        app.notify(text.clone());
-        let notices = app.signals.notices;
-        browser::after(COPIED_MS, move || {
-            notices.update(|notices| notices.retain(|kept| kept.text != text))
-        });
-    });
-}
-
-/// How long the page says that a link was copied, in wall milliseconds.
-const COPIED_MS: i32 = 20_000;
-/// Some programs cut off longer links.
-pub(super) const LONG_LINK: usize = 8_000;
 
 /// What a link leads to.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use js_sys::{Array, JSON};
 use leptos::prelude::*;
-use page_protocol::{About, Bookmark, LearnReport, LessonFile, LessonView, LinkUse};
+use page_protocol::{About, Bookmark, LearnReport, LessonFile, LessonView};
 use web_sys::Url;
 
 use crate::control::browser::site_storage::Store;
@@ -207,15 +207,6 @@ pub(crate) fn named_in_address() -> Option<String> {
         .get(FIELD)
 }
 
-/// Returns the address of this page with a run.
-pub(crate) fn link_to_run(base64: &str) -> String {
-    address().map_or(String::new(), |address| {
-        address.set_search("");
-        address.set_hash(&["run=", base64].concat());
-        address.href()
-    })
-}
-
 /// Puts the open lesson into the address, or an empty name for the gallery, so that a reload keeps it and a teacher can send it.
 pub(crate) fn name_in_address(name: Option<&str>) {
     let (Some(address), Ok(history)) = (address(), browser::window().history()) else {
@@ -257,15 +248,6 @@ pub(crate) fn lesson_in(address: &str) -> Option<String> {
 /// Returns the letters of the lesson in this tab's address.
 pub(crate) fn linked_in_address() -> Option<String> {
     lesson_in(&address()?.hash())
-}
-
-/// Returns the address of this page with a lesson.
-pub(crate) fn link_to_lesson(base64: &str, purpose: LinkUse) -> String {
-    address().map_or(String::new(), |address| {
-        address.set_search(if purpose == LinkUse::Frame { "embed=lesson" } else { "" });
-        address.set_hash(&[LINK, base64].concat());
-        address.href()
-    })
 }
 
 /// Puts a whole lesson into the address, so that a reload keeps it, or takes it out.

@@ -1,18 +1,20 @@
 //! Shows one panel or a lesson alone, for a frame in another page, and gives teachers the code of such a frame.
 
 use leptos::prelude::*;
+use translation::link::{Link, Target};
 use wasm_bindgen::JsValue;
-use web_sys::{Event, MouseEvent, Url};
+use web_sys::{Event, MouseEvent};
 
-use crate::control::app::{app, copy_link};
+use crate::control::app::{app, copy_link, link_to};
+use crate::control::browser::clipboard;
 use crate::control::learn::learning::{self, learning};
 use crate::control::{browser, stored_settings};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, act, text};
+use crate::views::queue::queue_box;
 
 /// The id of the dialog.
 const DIALOG: &str = "embed-dialog";
-use crate::views::queue::queue_box;
 
 /// What a frame can show: its word in the address, its name, and a good height in pixels.
 const PARTS: [(&str, &str, u32); 5] = [
@@ -48,14 +50,14 @@ pub(crate) fn has_no_timeline() -> bool {
 #[component]
 pub(crate) fn WholePage() -> impl IntoView {
     // Once is enough: an address with a run is long, and the frame was made for what it names at the start.
-    let address = address_of(None);
-    let href = address.clone();
+    let link = link_to(Target::WholePage);
+    let href = link.address.clone();
     let open = widgets::on(move |event: MouseEvent| {
         // A link that a sandbox blocks would do nothing, and the page would not know.
         event.prevent_default();
-        if open_tab(&address).is_none() {
+        if open_tab(&link.address).is_none() {
             app().notify("This frame may not open a tab. Paste its link into a new one.".to_owned());
-            copy_link(address.clone());
+            copy_link(link.clone());
         }
     });
     view! { <a class="whole-page" target="_blank" rel="noopener" href=href on:click=open>"Open the whole page"</a> }
@@ -87,9 +89,7 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
     };
     let code = move || {
         let (word, _, height) = chosen();
-        // The browser has encoded quotation marks and angle brackets in the address.
-        let address = address_of(Some(word)).replace('&', "&amp;");
-        format!(r#"<iframe src="{address}" title="FTQueue" width="100%" height="{height}"></iframe>"#)
+        frame_link(word).frame_code(height)
     };
     let options = PARTS.map(|(word, name, ..)| {
         view! { <option value=word disabled=move || word == "lesson" && !has_lesson()>{name}</option> }
@@ -98,7 +98,7 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
         picked.set(Some(event_target_value(&event)));
         is_copied.set(None);
     });
-    let copy = act(move || browser::spawn(async move { is_copied.set(Some(browser::copy(&untrack(code)).await)) }));
+    let copy = act(move || browser::spawn(async move { is_copied.set(Some(clipboard::copy(&untrack(code)).await)) }));
     let outcome = move || match is_copied.get() {
         None => "",
         Some(true) => "The code is on the clipboard.",
@@ -114,6 +114,7 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
             <p>"The frame shows the open lesson, or else a live cluster. To embed the shown instant, use Share ▸ More ▸ Link to this instant first."</p>
             <textarea class="mono" rows="4" readonly aria-label="Code of the frame"
                 prop:value=text(move |_| if is_open() { code() } else { String::new() })></textarea>
+            <p>{text(move |_| if is_open() { frame_link(chosen().0).with_warnings("") } else { String::new() })}</p>
             <p><button on:click=copy>"Copy the code"</button>" "<span role="status">{outcome}</span></p>
             <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Close"</button></div>
         </dialog>
@@ -126,22 +127,8 @@ pub(crate) fn open() {
     app().touch();
 }
 
-/// Returns the address of this page for a frame with one part of it, or for the whole.
-fn address_of(part: Option<&str>) -> String {
-    let Ok(address) = browser::window().location().href().and_then(|href| Url::new(&href)) else {
-        return String::new();
-    };
-    let fields = address.search_params();
-    // Other browsers do not have the clusters of this one.
-    for own in ["embed", "cluster", "down"] {
-        fields.delete(own);
-    }
-    if let Some(part) = part {
-        fields.set("embed", part);
-    }
-    if let Some(name) = learning::open_name().filter(|_| part == Some("lesson")) {
-        fields.set("learn", &name);
-        address.set_hash("");
-    }
-    address.href()
+/// Returns the link for a frame with one part of this page.
+fn frame_link(part: &str) -> Link {
+    let lesson = learning::open_name().filter(|_| part == "lesson");
+    link_to(Target::Frame(part, lesson.as_deref()))
 }

@@ -5,17 +5,17 @@ use leptos::prelude::*;
 use page_protocol::LIVE;
 use story::requests::{EpisodeRequest, Link, Passage};
 use story::what_if::Change;
+use translation::link::{LENGTH_WITHOUT_WARNING, Target};
 use web_sys::Event;
 
-use crate::control::browser;
+use crate::control::app::link_to;
+use crate::control::browser::{self, clipboard};
 use crate::control::learn::learning::learning;
 use crate::control::what_if::episodes::{Episodes, ask};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, Flag, act, flag, item, list, text};
 
 const DIALOG: &str = "link-dialog";
-/// Many chats take no longer message.
-const SHORT_LINK: usize = 4_000;
 
 #[derive(Clone, Copy, Default)]
 struct Sharing {
@@ -56,7 +56,7 @@ pub(crate) fn open() {
                 sharing.episodes.set(episodes);
                 sharing.choose(ends);
             }
-            Err(why) => sharing.status.set(why),
+            Err(why) => sharing.fail(why),
         }
     });
 }
@@ -69,10 +69,16 @@ pub(crate) fn open_for(passage: Passage, change: Change, question: String) {
 
 impl Sharing {
     fn opened(self) -> Sharing {
+        clipboard::reserve();
         self.episodes.set(Episodes::default());
         self.clear();
         dialog::open(DIALOG);
         self
+    }
+
+    fn fail(self, why: String) {
+        clipboard::release();
+        self.status.set(why);
     }
 
     fn clear(self) -> u32 {
@@ -121,30 +127,28 @@ impl Sharing {
         let Link { fragment, from } = match ask(&EpisodeRequest::Link(passage, change)).await {
             _ if self.number.get_untracked() != number => return,
             Ok(link) => link,
-            Err(why) => return self.status.set(why),
+            Err(why) => return self.fail(why),
         };
-        // The settings in the sender's address, such as the language, are not the reader's.
-        let page = browser::window().location().href().unwrap_or_default();
-        let address = format!("{}#{fragment}", page.split(['?', '#']).next().unwrap_or_default());
+        let link = link_to(Target::Passage(&fragment));
         if from > wanted {
             contents.push(format!(
                 "It lacks everything before {}, because the recording of this run begins there.",
                 widgets::clock(from)
             ));
         }
-        contents.push(match address.len() {
-            length @ ..=SHORT_LINK => format!("It has {length} characters."),
-            length => {
-                format!("It has {length} characters, and some chat apps cut it off. If so, use Share ▸ Save run.")
-            }
-        });
+        let length = link.address.len();
+        // The warning about a long link has its length.
+        if length <= LENGTH_WITHOUT_WARNING {
+            contents.push(format!("It has {length} characters."));
+        }
+        contents.extend(link.warnings);
         self.contents.set(contents);
-        self.address.set(address);
+        self.address.set(link.address);
         self.copy().await;
     }
 
     async fn copy(self) {
-        if browser::copy(&self.address.get_untracked()).await {
+        if clipboard::copy(&self.address.get_untracked()).await {
             return self.status.set("The link is on the clipboard.".to_owned());
         }
         self.status
@@ -189,13 +193,18 @@ pub(crate) fn LinkDialog() -> impl IntoView {
     let position = |event: Event| event_target_value(&event).parse().unwrap_or(0_usize);
     let set_first = widgets::on(move |event: Event| {
         let first = position(event);
+        clipboard::reserve();
         sharing.choose((first, last.get_untracked().max(first)));
     });
     let set_last = widgets::on(move |event: Event| {
         let last = position(event);
+        clipboard::reserve();
         sharing.choose((first.get_untracked().min(last), last));
     });
-    let whole = act(move || sharing.choose_whole_run());
+    let whole = act(move || {
+        clipboard::reserve();
+        sharing.choose_whole_run();
+    });
     let contents = list(Box::new(move || {
         sharing
             .contents

@@ -1,6 +1,6 @@
 //! The dialog *Picture*: a strip of the chosen sentences of the shown run, for a slide or for homework.
 
-use js_sys::{Array, Function, Object, Promise, Reflect, Uint8Array};
+use js_sys::{Array, Function, Promise, Uint8Array};
 use leptos::html::Canvas;
 use leptos::prelude::*;
 use story::requests::{EpisodeRequest, Still};
@@ -10,7 +10,7 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::{CanvasRenderingContext2d, Event};
 
 use crate::control::app::app;
-use crate::control::browser;
+use crate::control::browser::{self, clipboard};
 use crate::control::language::translated;
 use crate::control::learn::learning::learning;
 use crate::control::what_if::episodes::{Episodes, ask};
@@ -25,13 +25,6 @@ const DIALOG: &str = "picture-dialog";
 const EXAMINED_MAX: usize = 80;
 /// The pixels of a PNG for each pixel of its figure, so that it stays sharp in print.
 const RATIO: f64 = 2.0;
-
-#[wasm_bindgen]
-extern "C" {
-    type ClipboardItem;
-    #[wasm_bindgen(constructor, catch)]
-    fn new(parts: &Object) -> Result<ClipboardItem, JsValue>;
-}
 
 /// The position of an episode, and that of a sentence in it.
 type Choice = (usize, usize);
@@ -190,14 +183,8 @@ impl Pictures {
 
     async fn copy(self) -> Result<(), String> {
         const REFUSED: &str = "The page may not use the clipboard. Save the picture instead.";
-        let parts = Object::new();
-        // Only pages with a secure connection have a clipboard, and only they have its items.
-        let item = Reflect::set(&parts, &"image/png".into(), &self.png())
-            .and_then(|_| ClipboardItem::new(&parts))
-            .map_err(|_| REFUSED)?;
-        JsFuture::from(browser::window().navigator().clipboard().write(&Array::of1(&item)))
-            .await
-            .map_err(|_| REFUSED)?;
+        let written = clipboard::write("image/png", &self.png()).ok_or(REFUSED)?;
+        JsFuture::from(written).await.map_err(|_| REFUSED)?;
         self.outcome.set("The picture is on the clipboard.".to_owned());
         Ok(())
     }

@@ -2,18 +2,25 @@
 
 use leptos::prelude::*;
 use page_protocol::{Draft, LinkUse, TeachReport, TeachRequest, ToRecorder};
+use translation::link::Target;
 
-use crate::control::app::recording::LONG_LINK;
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::control::app::sharing::copy_and_tell;
+use crate::control::app::{App, copy_link, link_to};
+use crate::control::browser::{self, clipboard};
 use crate::control::learn::learning::{self, learning};
 use crate::control::learn::teaching::editor;
 use crate::state::inside::selection::SideTab;
+
+/// The height of a frame with a lesson, in pixels.
+const FRAME_PX: u32 = 720;
 
 impl App {
     /// Sends a request of the editor to the recorder, or says why there is none.
     pub(crate) fn teach(&self, request: TeachRequest) {
         editor().refusal.set(String::new());
+        if matches!(request, TeachRequest::Link(..)) {
+            clipboard::reserve();
+        }
         match self.may_ask_recorder() {
             Ok(()) => self.send_to_recorder(&ToRecorder::Teach(request)),
             Err(why) => self.notify(format!("Lessons need the recorder: {why}")),
@@ -79,25 +86,14 @@ impl App {
     /// Copies the link with these Base64 characters, or has the person copy it. A lesson that is too long has no Base64 characters.
     pub(crate) fn copy_lesson_link(&self, base64: Option<String>, purpose: LinkUse) {
         let Some(base64) = base64 else {
+            clipboard::release();
             return self.notify("This lesson is too long for a link. Send it as a file.".to_owned());
         };
-        let mut text = learning::link_to_lesson(&base64, purpose);
-        let notice = match (purpose, text.len()) {
-            (LinkUse::Frame, _) => {
-                text = format!("<iframe src=\"{text}\" title=\"FTQueue\" width=\"100%\" height=\"720\"></iframe>");
-                "The embed code is on the clipboard.".to_owned()
-            }
-            (_, ..=LONG_LINK) => "The link is on the clipboard.".to_owned(),
-            (_, length) => format!(
-                "The link is on the clipboard. If a chat app cuts off its {length} characters, send the lesson as a file."
-            ),
-        };
-        browser::spawn(async move {
-            if browser::copy(&text).await {
-                text.clear();
-                app().notify(notice);
-            }
-            app().signals.link_to_copy.set(text);
-        });
+        if purpose == LinkUse::Frame {
+            let link = link_to(Target::LessonFrame(&base64));
+            copy_and_tell(link.frame_code(FRAME_PX), "The embed code is on the clipboard.", link);
+        } else {
+            copy_link(link_to(Target::Lesson(&base64)));
+        }
     }
 }

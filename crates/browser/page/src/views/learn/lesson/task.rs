@@ -3,11 +3,11 @@
 use leptos::prelude::*;
 use page_protocol::{Score, TaskView, ToRecorder};
 use story::cluster::Node;
+use translation::link::Target;
 
 use super::{lesson_flag, paragraph};
-use crate::control::app::{app, copy_link};
+use crate::control::app::{app, copy_link, link_to};
 use crate::control::browser;
-use crate::control::learn::learning;
 use crate::views::common::widgets::{Item, act, item};
 use crate::views::ring::links;
 use crate::views::share::embedding::WholePage;
@@ -114,7 +114,7 @@ fn score(
 }
 
 fn solution(actions: u32, base64: String) -> impl IntoView {
-    let link = learning::link_to_run(&base64);
+    let link = link_to(Target::Run(&base64));
     view! {
         <p class="score">
             <span>{format!("Your best: {actions}")}</span>
