@@ -77,8 +77,13 @@ fn an_election_has_a_what_if_and_the_links_to_both_play_for_a_reader() {
                 assert_eq!(page.text(".notices"), "");
             }
             assert_eq!(page.status().up().count(), 0, "the reader's own nodes rest");
+            says(page, ".introduction", "FTQueue shows Raft");
+            says(page, ".introduction", "Your turn");
             page.click("[data-do=back-to-now]");
             page.leader_within(30.0);
+            says(page, ".introduction", "Back to the shared run");
+            page.click("[data-do=back-to-shared]");
+            says(page, ".story-log", "You crashed the leader");
         },
     );
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod embedding;
 pub(crate) mod episode_link;
+pub(crate) mod introduction;
 pub(crate) mod picture;
 
 use leptos::prelude::*;

@@ -113,6 +113,7 @@ impl App {
     pub(crate) fn request(&self, request: Request) {
         if matches!(request, Request::CancelOpening) {
             learning::learning().is_opening.set(false);
+            self.give_up_shared_run();
         }
         let mut recorder = self.recorder.borrow_mut();
         recorder.send_client_events();
@@ -193,6 +194,9 @@ impl App {
                 if past.as_ref().is_some_and(|past| run_of(past) != run_of(&self.shown())) {
                     // The gallery would cover what a person has just opened.
                     learning::learning().shows_gallery.set(false);
+                    if let Some(moment) = past.as_ref().and_then(|past| past.moment.as_ref()) {
+                        self.note_other_run(moment.run, moment.at);
+                    }
                 }
                 self.show(past);
             }
@@ -226,10 +230,14 @@ impl App {
             FromRecorder::Notice(text) => {
                 // This is how the recorder refuses a lesson.
                 learning::learning().is_opening.set(false);
+                if text.starts_with(REFUSED_LINK) {
+                    self.give_up_shared_run();
+                }
                 self.notify(text);
             }
             FromRecorder::OtherVersion(text) => {
                 learning::learning().is_opening.set(false);
+                self.give_up_shared_run();
                 self.show_notice(Notice::with_reload(text));
             }
             FromRecorder::Tell(node, message) => {
@@ -319,6 +327,7 @@ impl App {
     /// Prepares for the run of a link that the recorder opens.
     pub(crate) fn await_link(&self, kind: LinkKind) {
         self.signals.awaits_what_if.set(kind == LinkKind::WhatIf);
+        self.await_shared_run(kind);
         if kind == LinkKind::Episode {
             self.await_run();
         }
@@ -341,6 +350,7 @@ impl App {
         self.recorder.borrow_mut().stop(why);
         self.player().stop();
         self.show(None);
+        self.forget_shared_run();
         self.handle_learn_report(LearnReport::Lesson(None));
         self.finish_interrupted_rollback();
         self.check_for_new_build();

@@ -31,6 +31,7 @@ use crate::views::settings::Settings;
 use crate::views::settings::delete_dialogs::DeleteDialogs;
 use crate::views::share::FileToOpen;
 use crate::views::share::embedding::{self, EmbedDialog, WholePage};
+use crate::views::share::introduction::Introduction;
 use crate::views::stage::{self, Counts, CutButton, Episodes, StageFoot, Walls, You};
 use crate::views::timeline::Timeline;
 use crate::views::timeline::mode::ModePill;
@@ -59,7 +60,7 @@ pub(crate) fn mount() {
     asking::questions();
     let mounts: [Mount; 12] = [
         (".top", || {
-            view! { <Header /><WorkbenchButton /><WholePage /> }.into_any()
+            view! { <Header /><WorkbenchButton /><WholePage /><Introduction /> }.into_any()
         }),
         (".tools", || {
             view! { <Partitions /><StartAll /><RulesButton /><AddButtons /> }.into_any()

@@ -1,0 +1,42 @@
+//! Introduces the run of a link to a reader who has never heard of Raft.
+
+use leptos::prelude::*;
+use page_protocol::LIVE;
+
+use crate::control::app::{App, LinkKind, app};
+use crate::views::common::widgets::{act, flag};
+
+/// The one line that says what a link has opened.
+#[component]
+pub(crate) fn IntroductionLine() -> impl IntoView {
+    view! {
+        <p class="introduction-line" hidden=flag(|app| app.shared_run().is_none())>
+            "This shared run of FTQueue shows Raft: how computers agree on one queue, even when some fail."
+        </p>
+    }
+}
+
+/// The line, with something to try at the end of the run, and with the way back from the reader's own cluster.
+#[component]
+pub(crate) fn Introduction() -> impl IntoView {
+    let is_away = |app: &App| app.shown_run() == LIVE && app.has_shared_run();
+    view! {
+        <div class="introduction" hidden=flag(|app| app.shared_run().is_none())>
+            <IntroductionLine />
+            <div>
+                <b hidden=flag(|app| !is_readers_turn(app))>"Your turn: click a node to crash or start it."</b>
+                <button data-do="back-to-shared" hidden=flag(move |app| !is_away(app))
+                    on:click=act(|| app().show_shared_run())>"Back to the shared run"</button>
+            </div>
+            <button data-do="hide-introduction" aria-label="Hide the introduction" on:click=act(|| app().forget_shared_run())>"✕"</button>
+        </div>
+    }
+}
+
+/// Reports whether the page shows the run of the link, and has nothing more of it to play.
+fn is_readers_turn(app: &App) -> bool {
+    app.shared_run().is_some_and(|shared| {
+        let is_shown = shared.start.is_some_and(|(run, _)| run == app.shown_run());
+        is_shown && (shared.kind != LinkKind::Episode || app.shows_other_end())
+    })
+}
