@@ -96,7 +96,8 @@ pub(crate) fn FileToOpen() -> impl IntoView {
         open_all(input.files());
         input.set_value("");
     });
-    view! { <input type="file" id="open-run" multiple accept=".ftqr,.ftq,.txt" aria-label="Open a run" hidden on:change=chosen /> }
+    // With `accept`, iOS would not let a person choose a file whose ending it does not know.
+    view! { <input type="file" id="open-run" multiple aria-label="Open a run" hidden on:change=chosen /> }
 }
 
 /// The fields into which the browser itself puts text that is dropped there.
