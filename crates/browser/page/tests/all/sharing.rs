@@ -6,7 +6,7 @@ use node::codec::decode;
 use page::state::figure::strip::{strip, turning_points};
 use page::state::figure::{Colour, Figure, Shape};
 use page::state::stage::log_table::Detail;
-use page_protocol::{LIVE, Request, ToRecorder};
+use page_protocol::{LIVE, LearnRequest, Request, ToRecorder};
 use raft_core::{Instant, NodeId, Role, Term};
 use sim::Scenario;
 use story::journal::{Act, Action, ActionId, Author, Record};
@@ -18,6 +18,7 @@ use test_kit::runs::with_every_fault;
 use trace::{SimulatedFault, UserAction};
 
 use crate::tab::Tab;
+use crate::told_lessons;
 
 const ONE: NodeId = NodeId(1);
 
@@ -360,6 +361,39 @@ fn a_strip_has_a_frame_for_each_sentence_within_its_edges() {
             assert!(texts.join(" ").contains(&format!("({letter}) {claim}")), "{texts:?}");
         }
     }
+}
+
+#[test]
+fn the_strip_of_figure_8_has_the_five_stages_of_the_paper() {
+    let mut tab = told_lessons::open("214-figure-8");
+    for step in 0..tab.lesson.about.steps {
+        told_lessons::learn(&mut tab, LearnRequest::Go(step));
+    }
+    let told = story(&mut tab);
+    let mut sentences: Vec<_> = told.episodes.iter().flat_map(|it| it.sentences.clone()).collect();
+    sentences.sort_by_key(|it| it.at);
+    assert!(sentences.len() <= 160, "the dialog examines no more");
+    let whole = Passage {
+        run: told.run,
+        sentences,
+        ..Passage::default()
+    };
+    let claims = whole.sentences.iter().map(|it| it.claim.clone());
+    let frames: Vec<_> = claims.zip(stills(&mut tab, &whole)).collect();
+    let chosen = Vec::from_iter(turning_points(&frames).into_iter().map(|it| frames[it].clone()));
+    let mut texts = Vec::new();
+    for shape in strip(&chosen, Detail::Terms, &str::to_owned).shapes {
+        if let Shape::Text { text, .. } = shape {
+            texts.push(text);
+        }
+    }
+    let all = texts.join(" ");
+    assert_eq!(chosen.len(), 5, "{all}");
+    let (until_d, e) = all.split_once("(e) ").unwrap();
+    let d = until_d.split_once("(d) ").unwrap().1;
+    assert!(d.contains("Entry 2 of term 2 was overwritten in 3 of 5 logs."), "{all}");
+    assert!(e.contains("says no to Node 5"), "{all}");
+    assert!(e.contains("is in 3 of 5 logs. This older entry is committed."), "{all}");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The strip for a slide: one frame for each chosen sentence, with the logs and a caption.
 
-use raft_core::{LogIndex, Term};
+use raft_core::{LogIndex, NodeId, Term};
 use story::Claim;
 use story::cluster::{Cluster, Node};
 use story::requests::Still;
@@ -47,10 +47,11 @@ pub fn strip(frames: &[(Claim, Still)], detail: Detail, translate: Translate) ->
                 Colour::Ink,
                 format!("({letter})"),
             );
-            let news = before
-                .and_then(|before| news(&before, &cluster))
-                .filter(|_| detail == Detail::Terms);
-            let caption = Vec::from_iter([claim.to_string()].iter().chain(&news).map(|it| translate(it))).join(" ");
+            let mut sentences = vec![claim.to_string()];
+            if let Some(before) = before.as_ref().filter(|_| detail == Detail::Terms) {
+                sentences.extend(news(before, &cluster));
+            }
+            let caption = Vec::from_iter(sentences.iter().map(|it| translate(it))).join(" ");
             before = Some(cluster);
             bottom = bottom.max(paragraph(
                 &mut figure,
@@ -94,20 +95,63 @@ fn paragraph(figure: &mut Figure, (left, top): (f64, f64), width: f64, colour: C
     })
 }
 
-/// Returns a sentence about the first entry that has reached further nodes between two instants.
-fn news(before: &Cluster, now: &Cluster) -> Option<String> {
-    let term_on = |cluster: &Cluster, id, index| Some(cluster.node(id)?.entry(index)?.term);
-    let first_new = |node: &Node| {
+fn term_on(cluster: &Cluster, id: NodeId, index: LogIndex) -> Option<Term> {
+    Some(cluster.node(id)?.entry(index)?.term)
+}
+
+/// Returns the number of members that have an entry.
+fn copies(cluster: &Cluster, index: LogIndex, term: Term) -> usize {
+    let has_it = |node: &&Node| term_on(cluster, node.id, index) == Some(term);
+    cluster.members_only().filter(has_it).count()
+}
+
+/// Returns the first entry that has reached further nodes between two instants.
+fn first_new(before: &Cluster, now: &Cluster) -> Option<(LogIndex, Term)> {
+    let of_node = |node: &Node| {
         let known = before.node(node.id)?.snapshot_index.max(node.snapshot_index);
         let index = (known.0 + 1..=node.last_index().0)
             .map(LogIndex)
             .find(|it| term_on(before, node.id, *it) != term_on(now, node.id, *it))?;
         Some((index, term_on(now, node.id, index)?))
     };
-    let (index, term) = now.nodes().filter_map(first_new).min()?;
-    let has_it = |node: &&Node| term_on(now, node.id, index) == Some(term);
-    let (count, all) = (now.members_only().filter(has_it).count(), now.members_only().count());
-    Some(format!("Entry {index} of {term} is in {count} of {all} logs."))
+    now.nodes().filter_map(of_node).min()
+}
+
+/// Returns the entry that this new entry has replaced on most nodes between two instants, and the number of these nodes.
+fn overwritten(before: &Cluster, now: &Cluster, index: LogIndex, new: Term) -> Option<(Term, usize)> {
+    let replaced = |node: &Node| {
+        term_on(before, node.id, index).filter(|old| *old != new && term_on(now, node.id, index) == Some(new))
+    };
+    let all: Vec<Term> = now.members_only().filter_map(replaced).collect();
+    let counted = all
+        .iter()
+        .map(|term| (*term, all.iter().filter(|other| *other == term).count()));
+    counted.max_by_key(|(_, count)| *count)
+}
+
+/// Returns sentences about the first entry that has reached further nodes between two instants, and about the one that it has replaced.
+fn news(before: &Cluster, now: &Cluster) -> Vec<String> {
+    let Some((index, term)) = first_new(before, now) else {
+        return Vec::new();
+    };
+    let (count, all) = (copies(now, index, term), now.members_only().count());
+    let mut sentences = vec![format!("Entry {index} of {term} is in {count} of {all} logs.")];
+    if let Some((old, count)) = overwritten(before, now, index, term) {
+        sentences.push(format!(
+            "Entry {index} of {old} was overwritten in {count} of {all} logs."
+        ));
+    }
+    let knows_commit = |node: &Node| node.last_committed() >= index && term_on(now, node.id, index) == Some(term);
+    if term < now.term() && now.nodes().any(knows_commit) {
+        sentences.push("This older entry is committed.".to_owned());
+    }
+    sentences
+}
+
+/// Reports whether a majority has lost an entry between two instants, as in figure 8 of the paper.
+fn is_majority_overwritten(before: &Cluster, now: &Cluster) -> bool {
+    let lost = first_new(before, now).and_then(|(index, term)| overwritten(before, now, index, term));
+    lost.is_some_and(|(_, count)| 2 * count > now.members_only().count())
 }
 
 /// Returns the positions of the frames that tell most: one for each state of the logs. If these are too many, the last of each term stays.
@@ -139,6 +183,19 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     if of_terms.len() > 3 {
         let are_equal = all[of_terms[0].0].1.windows(2).all(|two| two[0] == two[1]);
         points = of_terms.split_off(are_equal.into());
+    }
+    if points.len() > FRAMES_USUAL {
+        let cluster = |(position, _): (usize, Term)| frames[position].1.cluster();
+        let loss = points
+            .windows(2)
+            .position(|two| is_majority_overwritten(&cluster(two[0]), &cluster(two[1])));
+        // The way to such a loss is the point of the run. One more frame shows how it ends, with a refused vote if it has one.
+        if let Some(loss) = loss.filter(|loss| loss + 2 < FRAMES_USUAL) {
+            let (last, term) = points[points.len() - 1];
+            let is_refusal = |position: &usize| matches!(frames[*position].0, Claim::Refuses { .. });
+            points.truncate(loss + 2);
+            points.push(((last..frames.len()).rfind(is_refusal).unwrap_or(last), term));
+        }
     }
     while points.len() > FRAMES_USUAL {
         points.remove(points.windows(2).position(|two| two[0].1 == two[1].1).unwrap_or(0));

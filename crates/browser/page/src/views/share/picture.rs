@@ -22,7 +22,7 @@ use crate::views::common::{dialog, figure};
 
 const DIALOG: &str = "picture-dialog";
 /// The most sentences among which the changes of the logs are looked for.
-const EXAMINED_MAX: usize = 80;
+const EXAMINED_MAX: usize = 160;
 /// The pixels of a PNG for each pixel of its figure, so that it stays sharp in print.
 const RATIO: f64 = 2.0;
 
