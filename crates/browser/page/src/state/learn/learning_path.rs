@@ -117,11 +117,35 @@ impl Outline {
     }
 }
 
+/// The words of a question that name no topic.
+const FILLERS: &str = "a an the is are of in to my do does what why how when happens";
+
 /// Reports whether a text contains each word of a query, in upper or lower case.
+///
+/// A name such as `electionTimeout` also finds its separate words. Signs do not count, nor do the small words of a question.
 pub fn has_words(text: &str, query: &str) -> bool {
-    let (text, query) = (text.to_lowercase(), query.to_lowercase());
-    let mut words = query.split(|sign: char| sign.is_whitespace() || matches!(sign, '-' | '_' | ','));
-    words.all(|word| text.contains(word))
+    let text = text.to_lowercase();
+    let is_between = |sign: char| sign.is_whitespace() || matches!(sign, '-' | '_' | ',' | '?' | '[' | ']' | '(' | ')');
+    let words: Vec<&str> = query.split(is_between).filter(|word| !word.is_empty()).collect();
+    let is_filler = |word: &str| FILLERS.split(' ').any(|filler| filler.eq_ignore_ascii_case(word));
+    // A person may have typed only the beginning of a word.
+    let has_topic = words.iter().any(|word| !is_filler(word));
+    words.iter().all(|word| {
+        (has_topic && is_filler(word)) || text.contains(&word.to_lowercase()) || text.contains(&spaced(word))
+    })
+}
+
+/// Returns a name in lower case, with a space in place of each change to upper case.
+fn spaced(name: &str) -> String {
+    let (mut words, mut follows_lower) = (String::new(), false);
+    for letter in name.chars() {
+        if follows_lower && letter.is_uppercase() {
+            words.push(' ');
+        }
+        follows_lower = letter.is_lowercase();
+        words.push(letter);
+    }
+    words.to_lowercase()
 }
 
 /// Returns what kind of card this is.

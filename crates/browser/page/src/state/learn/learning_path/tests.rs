@@ -166,6 +166,49 @@ fn the_names_of_the_paper_and_the_glossary_find_their_cards_in_both_languages() 
 }
 
 #[test]
+fn everyday_phrases_find_their_lesson_in_both_languages() {
+    let (english, german) = (Site::new("en"), Site::new("de"));
+    for (query, in_german, lesson) in [
+        ("even", "gerade", "the-majority-decides"),
+        ("Why an odd number of nodes?", "ungerade Zahl", "five-copies"),
+        ("timeout too short", "Timeout zu kurz", "timers-and-slow-disks"),
+        (
+            "What happens when timeouts are too long?",
+            "zu lang",
+            "timers-and-slow-disks",
+        ),
+        ("out of order", "falsche Reihenfolge", "logs-are-repaired"),
+        ("nobody wins", "Gleichstand", "choosing-a-leader"),
+        ("the leader dies", "Leader fällt aus", "when-the-leader-fails"),
+    ] {
+        english.finds(query, &[lesson]);
+        german.finds(in_german, &[lesson]);
+    }
+    english.finds("electionTimeout", &["timers-and-slow-disks"]);
+    assert!(english.search("why is a zebra?").is_empty());
+}
+
+#[test]
+fn each_name_of_figure_2_finds_its_lesson_in_both_languages() {
+    let sites = [Site::new("en"), Site::new("de")];
+    for (names, lesson) in [
+        ("currentTerm votedFor commitIndex lastApplied", "what-must-be-on-disk"),
+        ("log[] nextIndex[] matchIndex[] entries[]", "logs-are-repaired"),
+        (
+            "AppendEntries leaderId prevLogIndex prevLogTerm success",
+            "logs-are-repaired",
+        ),
+        ("leaderCommit", "what-must-be-on-disk"),
+        ("RequestVote candidateId voteGranted", "terms-and-votes"),
+        ("lastLogIndex lastLogTerm", "who-may-lead"),
+    ] {
+        for name in names.split(' ') {
+            assert!(sites.iter().all(|site| site.search(name).contains(&lesson)), "{name}");
+        }
+    }
+}
+
+#[test]
 fn the_rule_for_entries_of_earlier_terms_finds_its_six_cards() {
     let six = [
         "who-may-lead",
