@@ -136,13 +136,12 @@ fn news(before: &Cluster, now: &Cluster) -> Vec<String> {
     };
     let (count, all) = (copies(now, index, term), now.members_only().count());
     let mut sentences = vec![format!("Entry {index} of {term} is in {count} of {all} logs.")];
+    let knows_commit = |node: &Node| node.last_committed() >= index && term_on(now, node.id, index) == Some(term);
     if let Some((old, count)) = overwritten(before, now, index, term) {
         sentences.push(format!(
             "Entry {index} of {old} was overwritten in {count} of {all} logs."
         ));
-    }
-    let knows_commit = |node: &Node| node.last_committed() >= index && term_on(now, node.id, index) == Some(term);
-    if term < now.term() && now.nodes().any(knows_commit) {
+    } else if term < now.term() && now.nodes().any(knows_commit) {
         sentences.push("This older entry is committed.".to_owned());
     }
     sentences
