@@ -2,47 +2,114 @@
 
 use std::fmt::Write;
 use std::fs;
+use std::path::PathBuf;
 use std::time::Instant;
 
-use tests::{drive, wait_until};
+use tests::{Page, drive, wait_until};
 
+use crate::dares::{MOVES, waits_with};
+use crate::geometry::{go_to_sentence, sentences};
+use crate::learning::says;
 use crate::pictures::folder;
 use crate::simple_layout::first_screen;
-use crate::slow_motion::is_slow;
+use crate::slow_motion::{is_slow, set_pace, story_of};
 
-/// How long the picture rests before an action and at its end, in seconds.
-const REST_SECONDS: (f64, f64) = (1.2, 4.0);
+const SECONDS_MAX: f64 = 30.0;
+
+struct Film<'a> {
+    page: &'a Page,
+    folder: PathBuf,
+    /// How long each frame stays, in seconds.
+    frames: Vec<f64>,
+}
+
+impl Film<'_> {
+    fn take(&self) {
+        let name = format!("{}.png", self.frames.len());
+        self.page.picture(&self.folder.join(name));
+    }
+
+    /// Adds one frame that stays for some time.
+    fn rest(&mut self, seconds: f64) {
+        self.page
+            .eval("await Promise.allSettled(document.getAnimations().map((it) => it.finished))");
+        self.take();
+        self.frames.push(seconds);
+    }
+
+    /// Clicks without a pointer, which would open tips.
+    fn click(&self, selector: &str) {
+        self.page.find(selector);
+        self.page.eval(&format!("document.querySelector({selector:?}).click()"));
+    }
+
+    /// Clicks, and adds frames in real time until slow motion ends.
+    fn play(&mut self, selector: &str) {
+        self.click(selector);
+        wait_until(10.0, "slow motion", || is_slow(self.page));
+        loop {
+            let began = Instant::now();
+            self.take();
+            let goes_on = is_slow(self.page);
+            self.frames.push(began.elapsed().as_secs_f64());
+            if !goes_on {
+                return;
+            }
+        }
+    }
+
+    /// Writes the list for the concat demuxer of FFmpeg, which ignores the duration of the last frame.
+    fn finish(mut self) {
+        self.rest(0.0);
+        let mut list = String::new();
+        for (number, seconds) in self.frames.iter().enumerate() {
+            writeln!(list, "file {number}.png\nduration {seconds:.3}").unwrap();
+        }
+        fs::write(self.folder.join("frames.txt"), list).expect("the list can be written");
+        let seconds: f64 = self.frames.iter().sum();
+        assert!(seconds <= SECONDS_MAX, "the film takes {seconds:.1} s; run this again");
+        println!("the film takes {seconds:.1} s");
+    }
+}
 
 #[test]
 #[ignore = "it writes pictures: cargo xtask film"]
-fn of_a_push_and_an_election() {
-    let folder = folder();
+fn of_a_crash_a_look_inside_and_a_lost_item() {
     drive("?view=simple&theme=light", |page| {
         page.resize(1340, 800);
         first_screen(page);
-        // A list for the concat demuxer of FFmpeg: each frame with the time until the next.
-        let (mut list, mut count) = (String::new(), 0);
-        let mut take = |seconds: Option<f64>| {
-            let (began, name) = (Instant::now(), format!("{count}.png"));
-            page.picture(&folder.join(&name));
-            let goes_on = is_slow(page);
-            let seconds = seconds.unwrap_or_else(|| began.elapsed().as_secs_f64());
-            writeln!(list, "file {name}\nduration {seconds:.3}").unwrap();
-            count += 1;
-            goes_on
-        };
         // The recorder is compiled by then.
         page.eval("await ftqueue.timings()");
-        for selector in ["[data-do=push]", ".node.leader"] {
-            take(Some(REST_SECONDS.0));
-            page.eval(&format!("document.querySelector({selector:?}).click()"));
-            wait_until(10.0, "slow motion", || is_slow(page));
-            while take(None) {}
-            page.eval("await Promise.allSettled(document.getAnimations().map((it) => it.finished))");
+        set_pace(page, "quick");
+        let mut film = Film {
+            page,
+            folder: folder(),
+            frames: Vec::new(),
+        };
+        film.click("[data-do=push]");
+        story_of(page, "You pushed 42");
+        film.rest(0.8);
+        film.play(".node.leader");
+        film.rest(0.8);
+
+        let win = sentences(page).iter().rposition(|it| it.contains("becomes leader"));
+        go_to_sentence(page, win.expect("an election has a winner"));
+        film.click(".log-row.leads b");
+        says(page, "#page", "currentTerm");
+        film.rest(2.2);
+        film.click("[data-do=why]");
+        page.find("[data-do=take-rule]");
+        film.rest(2.2);
+
+        film.click("[data-do=take-rule]");
+        waits_with(page, "Your move.");
+        film.rest(1.5);
+        for (selector, words) in MOVES {
+            film.play(selector);
+            waits_with(page, words);
+            film.rest(0.6);
         }
-        take(Some(REST_SECONDS.1));
-        // The demuxer ignores the duration of the last frame.
-        take(Some(0.0));
-        fs::write(folder.join("frames.txt"), list).expect("the list can be written");
+        film.rest(2.6);
+        film.finish();
     });
 }

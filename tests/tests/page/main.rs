@@ -6,6 +6,7 @@ mod bench;
 mod causes;
 mod controls;
 mod cut;
+mod dares;
 mod deleting;
 mod delivery;
 mod elections;

@@ -3,6 +3,16 @@
 //! The run has three parts. Between the first two, the cluster is stopped and restored from a backup. Only the last has further members,
 //! because the supervisor cannot record and check these. Every wait is for a condition, so a busy machine only
 //! makes the run longer. Figures that depend on the speed of the machine are always printed, but judged only in a long run.
+//!
+//! The disks are in memory, so flushes take no time. Each fault must prove its effect: kills, wiped and full disks, wrong clocks,
+//! readers of the database, new certificates and backups. In the last part, nodes join, move and leave.
+//!
+//! The test fails if an acknowledged item is lost or doubled, the restored queue differs from the backup, a guarantee is violated,
+//! `run.ftq` does not open, or a process takes more than 256 MiB. From 30 minutes on, it also demands:
+//!
+//! - The cluster answers 495 operations a second, and has a leader 99.5 % of the time.
+//! - In the last third of each part, the peak memory grows by at most 10 % and 4 MiB.
+//! - SIGTERM ends all processes within 2 s, and the recordings before the joins are checked to their ends.
 
 mod deployment;
 mod faults;

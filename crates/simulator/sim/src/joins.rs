@@ -5,6 +5,7 @@
 //!
 //! Requests arrive late, and leaders are cut off. A node reaches another only at an address that it knows. After each part, the faults end.
 //! Then each machine must run one voter, the log must have its address, and the cluster must have no further member.
+//! No two machines may get the same number.
 
 mod machine;
 mod network;

@@ -3,6 +3,10 @@
 //! Here a member can have several machines, folders and processes at once. They use the decisions of the real commands:
 //! [`node::identity`], [`node::joining`], [`node::guards`] and [`node::recovery`]. Clients push items to every leader.
 //! An acknowledged item may be lost, and two sides may serve, only after a command or `/health` has said so.
+//!
+//! The operator changes members, backs up, restores and recovers. Disks and links have no faults, but a step comes too early or twice,
+//! a written-off machine returns, and folders are swapped or copied. Without a slip, all members must serve after each procedure, and
+//! none may warn. A second test switches off each safeguard, and must find its harm.
 
 mod ledger;
 mod machine;

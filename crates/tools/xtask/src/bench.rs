@@ -82,7 +82,7 @@ pub fn pictures(workspace: &Workspace) -> Result<()> {
     measure(workspace, Engine::Chromium, &site, "pictures::", &[folder])
 }
 
-/// Films a push and an election in a real run, and writes the moving picture of the README.
+/// Films an election, a look inside and a lost item in real runs, and writes the moving picture of the README.
 pub fn film(workspace: &Workspace) -> Result<()> {
     const FILM: &str = "docs/film.gif";
     const BYTES_MAX: u64 = 1_000_000;

@@ -91,8 +91,10 @@ enum Task {
     Test(Test),
     /// Searches for input that makes a decoder panic, guided by code coverage
     ///
-    /// libFuzzer starts from the inputs in fuzz/corpus, and adds those that reach new code. It needs
-    /// a C++ compiler. The command builds cargo-fuzz if it is missing.
+    /// An input also fails if its value changes when it is written and read again. It then goes to
+    /// fuzz/artifacts. libFuzzer starts from the inputs in fuzz/corpus, which the native tests repeat,
+    /// and adds those that reach new code. It needs a C++ compiler. The command builds cargo-fuzz if it
+    /// is missing.
     #[command(verbatim_doc_comment)]
     Fuzz(Fuzz),
     /// Checks the TLA+ specification, and holds runs of the real code against it
@@ -124,6 +126,9 @@ enum Task {
     ///
     /// cargo-mutants changes the code in one place at a time, and runs the tests of that crate. The
     /// command builds cargo-mutants if it is missing.
+    ///
+    /// Each change in target/mutants.out needs a test, or a reason in tests/harmless-mutants.txt.
+    /// `-- --shard 0/8` runs the first eighth; copy that folder before the next shard.
     #[command(verbatim_doc_comment)]
     Mutants(Mutants),
     /// Runs the benchmarks, and writes their figures into docs/reference/performance.md and the README
@@ -146,7 +151,7 @@ enum Task {
     Bench,
     /// Takes pictures of the page in each mode, theme and size, into target/pictures
     Pictures,
-    /// Films a push and an election, as the moving picture of the README; needs FFmpeg
+    /// Films a crash, a look inside and a lost item, as the moving picture of the README; needs FFmpeg
     Film,
     /// Runs a cluster under load and faults for long, in a browser or as server processes
     ///

@@ -13,6 +13,7 @@ use crate::tools;
 pub const JOURNEYS: &[&str] = &[
     "alterations::branches_are_deleted_restored_and_altered",
     "controls::five_nodes_are_crashed_paused_partitioned_and_loaded",
+    "dares::the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link",
     "elections::only_a_majority_elects_a_leader_and_answers_reads",
     "engines::a_visit",
     "engines::the_timeline_is_painted_and_moves_in_time",
@@ -40,6 +41,7 @@ pub const IN_FIREFOX: &[&str] = &[
     "causes::a_leader_that_crashes_before_the_recorder_runs_is_recorded",
     "causes::no_effect_stands_before_its_cause",
     "cut::a_push_on_each_side_of_a_cut_reaches_only_that_side",
+    "dares::the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link",
     "delivery::a_new_build_is_stored_without_a_new_service_worker",
     "delivery::an_open_page_goes_on_with_its_own_build_after_a_deploy",
     "delivery::what_is_not_the_site_is_not_taken_for_it",

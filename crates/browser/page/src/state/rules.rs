@@ -52,11 +52,8 @@ pub fn lesson_without(rule: Rule) -> Option<&'static str> {
     Some(match rule {
         Rule::PersistVote => "forgotten-vote",
         Rule::NoOpOnElection => "who-may-lead",
-        Rule::DeduplicateInMachine => "push-once-get-two",
-        Rule::CompareLogsBeforeVoting => "elect-the-wrong-node",
-        Rule::WaitForFsync => "lose-an-acknowledged-push",
         Rule::CommitByBothMajorities => "old-majority-only",
-        _ => return None,
+        _ => return page_protocol::dare_without(rule),
     })
 }
 
@@ -107,11 +104,20 @@ mod tests {
     fn each_rule_that_the_gallery_switches_off_leads_to_such_a_file() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts/en/lessons");
         for Described { rule, .. } in parse(ENGLISH) {
-            let is_off = |line: &str| line.starts_with("without:") && line.contains(rule.name());
+            // A dare switches its rule off after it has prepared its position.
+            let is_off = |text: &str| {
+                let key = if text.contains("\nmoves:") {
+                    "do: switch off the rule"
+                } else {
+                    "without:"
+                };
+                text.lines()
+                    .any(|line| line.starts_with(key) && line.contains(rule.name()))
+            };
             let mut files = std::fs::read_dir(folder)
                 .unwrap()
                 .map(|file| file.unwrap().path())
-                .filter(|path| std::fs::read_to_string(path).unwrap().lines().any(is_off));
+                .filter(|path| is_off(&std::fs::read_to_string(path).unwrap()));
             match lesson_without(rule) {
                 Some(name) => assert!(
                     files.any(|path| path.to_string_lossy().ends_with(&format!("-{name}.txt"))),

@@ -104,9 +104,6 @@ fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_
         let pair: Pair = decode(&tab.ask(&Ask::Compare(passage.clone(), change))).unwrap();
         let ([without, with], stop) = (steps(&pair, change), pair.stop.unwrap());
         let context = format!("{name}, seed {seed}: {without:#?} {with:#?}");
-        if seed == 1 {
-            println!("{}\n{stop} {context}", text(&told));
-        }
         assert_eq!(
             (pair.ending.real.harm, pair.ending.other.harm),
             (won.harm, None),

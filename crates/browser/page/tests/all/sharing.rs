@@ -150,8 +150,8 @@ fn assert_agrees_with_screen(outcome: &story::what_if::Outcome, cluster: &story:
     }
     let shown = page::state::stage::queue_items::queues(cluster);
     assert!(outcome.queues.iter().flatten().all(|queue| shown.contains(queue)));
-    if let Some((_, leader)) = outcome.lost {
-        assert_eq!(cluster.node(leader).unwrap().queues.queues, shown);
+    if let Some(page_protocol::Harm::Lost(_)) = outcome.harm {
+        assert_eq!(cluster.leader().unwrap().queues.queues, shown);
     }
 }
 

@@ -137,19 +137,24 @@ fn every_challenge_is_solved_by_its_solution_and_the_link_opens_that_run() {
         let mut learner = Learner::open(file, Bookmark::default());
         assert_eq!(learner.best(), None);
         // One click sends all its actions before the next frame.
-        for together in actions.chunk_by(|one, next| one.0 == next.0) {
+        let clicks = Vec::from_iter(actions.chunk_by(|one, next| one.0 == next.0));
+        for together in &clicks {
+            if lesson.is_dare() {
+                learner.wants(LearnRequest::Move(together.iter().map(|(_, it)| it.clone()).collect()));
+                continue;
+            }
             learner.looks_at(together[0].0);
             together
                 .iter()
                 .for_each(|(_, action)| learner.page.receive(ToRecorder::Act(action.clone())));
             learner.wants(LearnRequest::ReduceMotion(true));
         }
-        assert_eq!(
-            learner.best(),
-            Some(lessons::count_actions(&actions)),
-            "{}",
-            lesson.about.title
-        );
+        let score = if lesson.is_dare() {
+            clicks.len() as u32
+        } else {
+            lessons::count_actions(&actions)
+        };
+        assert_eq!(learner.best(), Some(score), "{}", lesson.about.title);
         let mut other = Page::after(1);
         other.open_link(&learner.view.bookmark.best.as_ref().unwrap().1);
         assert_eq!(

@@ -2,7 +2,7 @@
 
 use ftqueue::{Answer, Operation};
 use node::client::Failure;
-use raft_core::{Instant, LogIndex, NodeId, Rules, Term};
+use raft_core::{Instant, LogIndex, NodeId, Rule, Rules, Term};
 
 use super::claim::{Caller, Claim, Detour};
 use super::ledger::{WriteId, write_id};
@@ -115,8 +115,13 @@ impl Call {
         let leader = cluster.leader().filter(|leader| leader.snapshot_index < first_index)?;
         let mut entries = self.entries(leader);
         let (term, _) = entries.next().filter(|(_, index)| *index <= leader.last_committed())?;
-        if entries.next().is_some() && cluster.rules == Rules::default() {
+        let repeat = entries.next();
+        if repeat.is_some() && cluster.rules == Rules::default() {
             Some(Detour::Repeated)
+        } else if repeat.is_some_and(|(_, index)| index <= leader.last_committed())
+            && cluster.rules == Rules::without(Rule::DeduplicateInMachine)
+        {
+            Some(Detour::Doubled)
         } else if term > first_term {
             Some(Detour::SentAgain)
         } else {

@@ -37,6 +37,8 @@ pub enum Detour {
     SentAgain,
     /// The client sent the write again. The leader's log has it twice, and the queues apply it once.
     Repeated,
+    /// The client sent the write again. The leader's log has it twice, and the queues apply it twice, because a rule is off.
+    Doubled,
     /// The write was committed, although no majority can work together any more.
     InTime(Shortage),
 }
@@ -138,7 +140,7 @@ pub enum Claim {
     LogEnds { node: NodeId, index: LogIndex },
     /// The node drops entries that conflict with the leader's, from `index` on.
     Drops { node: NodeId, index: LogIndex },
-    /// The node drops such entries, and one of them has a write that waits for its answer or has just got it.
+    /// The node drops such entries, and one of them has a write that waits for its answer, has just got it, or was committed.
     Overwrites {
         node: NodeId,
         index: LogIndex,

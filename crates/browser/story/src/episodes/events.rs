@@ -282,7 +282,16 @@ impl Telling<'_> {
                 our_term,
                 leader_term,
             } if our_term != leader_term => {
-                for claim in self.calls.overwritten(id, our_term, from, last) {
+                let confirmed = self.ledger.committed_write(from, our_term, self.cluster);
+                let claims = match confirmed {
+                    Some(write) => vec![Claim::Overwrites {
+                        node: id,
+                        index: from,
+                        write,
+                    }],
+                    None => self.calls.overwritten(id, our_term, from, last),
+                };
+                for claim in claims {
                     // One node stands for all that drop the same entry.
                     if self.told(&|told| told.dropped_entry() == claim.dropped_entry()) == 0 {
                         self.draft(at, node.term(), Rank::Turn, usize::MAX, claim);

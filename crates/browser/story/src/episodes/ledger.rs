@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ftqueue::{Command, Sequence, SessionId};
-use raft_core::{Entry, Instant, LogIndex, Payload};
+use ftqueue::{Command, Sequence, SessionId, Write};
+use raft_core::{Entry, Instant, LogIndex, Payload, Term};
 
 use crate::cluster::{Cluster, Node};
 
@@ -83,6 +83,20 @@ impl Ledger {
             }
             None if self.doubtful_since.is_some() => LeaderFinding::Doubtful,
             None => LeaderFinding::Whole,
+        }
+    }
+
+    /// Returns the write that was committed at an index, if a log still has it as an entry of this term. Only without a rule does a node
+    /// overwrite such an entry.
+    pub(super) fn committed_write(&self, index: LogIndex, term: Term, cluster: &Cluster) -> Option<Write> {
+        let id = self.writes.get(&index)?;
+        let mut entries = cluster.nodes().filter_map(|node| node.entry(index));
+        match &entries
+            .find(|entry| entry.term == term && write_id(entry) == Some(*id))?
+            .payload
+        {
+            Payload::Command(Command::Write { write, .. }) => Some(write.clone()),
+            _ => None,
         }
     }
 

@@ -116,7 +116,7 @@ impl Suggestion {
             Suggestion::StartAll => "Is everything still there?",
             Suggestion::Cut => "Can a cut break it?",
             Suggestion::TakeRule => "Raft has held. Can you break it without one of its rules?",
-            Suggestion::PaperRaft(Feature::CheckQuorum) => "An extension, check-quorum, made the old leader stop.",
+            Suggestion::PaperRaft(Feature::CheckQuorum) => "The old leader has stopped because of an extension.",
             Suggestion::PaperRaft(_) => "This cluster has extensions, such as pre-vote.",
             Suggestion::Tie => "Can the votes split?",
             Suggestion::Isolate(_) => "Can there be two leaders at once?",

@@ -222,6 +222,8 @@ fn text(claim: &Claim) -> String {
                 Detour::SentAgain => format!("The new leader lacked {what}. Your client resent it."),
                 Detour::Repeated if is_client => format!("The client resent {what}, but it counts once."),
                 Detour::Repeated => format!("Your client resent {what}, but it counts once."),
+                Detour::Doubled if is_client => format!("The client resent {what}, and it counts twice."),
+                Detour::Doubled => format!("Your client resent {what}, and it counts twice."),
                 Detour::InTime(_) => format!("Enough nodes had stored {what} just in time."),
             };
             let end = match answer {

@@ -2,7 +2,7 @@
 
 use ftqueue::Operation;
 use netem::Fate;
-use raft_core::{Event, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Term};
+use raft_core::{Event, IgnoreReason, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 use super::{AdminRequest, Reply, Report, RequestId};
@@ -50,6 +50,10 @@ impl NodeEvent {
                         | Event::BecameCandidate { .. }
                         | Event::VoteRefused { .. }
                         | Event::Truncated { .. }
+                        | Event::Ignored {
+                            reason: IgnoreReason::ContradictsCommitted { .. },
+                            ..
+                        }
                         | Event::SnapshotInstalled { .. }
                         | Event::ReadConfirmed { .. }
                         | Event::Leadership(

@@ -9,11 +9,10 @@ use std::rc::Rc;
 use story::cluster::Cluster;
 use story::journal::{Act, Author};
 use trace::ClientEvent;
-use translation::link::Target;
 use wasm_bindgen::prelude::*;
 use web_sys::MessagePort;
 
-use super::{App, app, copy_link, link_to};
+use super::{App, app};
 use crate::control::browser;
 use crate::control::browser::deferred::rejected;
 use crate::control::browser::site_storage::site_name;
@@ -224,7 +223,7 @@ impl App {
                     let state = state.unwrap_or(JsValue::TRUE);
                     let _ = history.replace_state_with_url(&state, "", Some(&format!("#run={base64}")));
                 }
-                copy_link(link_to(Target::Run(&base64)));
+                self.copy_link_to_run(&base64);
             }
             FromRecorder::Answer { number, answer } => self.recorder.borrow_mut().receive_answer(number, answer),
             FromRecorder::Notice(text) => {

@@ -54,6 +54,11 @@ impl App {
         self.touch();
     }
 
+    /// Copies the link to a run that the recorder has written.
+    pub(super) fn copy_link_to_run(&self, base64: &str) {
+        copy_link(link_to(Target::Run(base64)));
+    }
+
     /// Notes that the recorder opens a link.
     pub(super) fn await_shared_run(&self, kind: LinkKind) {
         SHARED.set(

@@ -206,7 +206,11 @@ fn committed(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex)
         held: false,
         term: leader.entry(index).map_or(status.term, |entry| entry.term),
         title: CommitClaim::Committed(index),
-        reasons: vec![CommitClaim::CountedInOwnTerm, CommitClaim::NeverLost],
+        reasons: if cluster.rules.commit_own_term_only {
+            vec![CommitClaim::CountedInOwnTerm, CommitClaim::NeverLost]
+        } else {
+            Vec::new()
+        },
         paper: "Raft §5.4.2, §5.4.3",
         copies: copies(cluster, leader, status, index),
     }

@@ -23,6 +23,7 @@ use crate::views::common::dialog;
 use crate::views::common::screen::Slide;
 use crate::views::common::widgets::{self, act, flag, item, list, text};
 use crate::views::share::episode_link;
+use crate::views::share::introduction::IntroductionLine;
 use crate::views::stage::lit_sentence;
 
 const DIALOG: &str = "side-by-side";
@@ -346,7 +347,7 @@ pub(crate) fn SideBySide() -> impl IntoView {
     });
     view! {
         <dialog id=DIALOG aria-label="What if…" on:keydown=key on:close=closed>
-            {sides.side(0)}{sides.side(1)}
+            <IntroductionLine />{sides.side(0)}{sides.side(1)}
             <p class="pair-ending" role="status">{ending}</p>
             <div class="pair-controls">
                 <button data-do="pair-back" aria-label="Previous sentence" on:click=act(|| command(Command::Previous))>"‹"</button>

@@ -8,7 +8,7 @@ use story::what_if::Change;
 
 use super::side_by_side;
 use crate::control::app::app;
-use crate::control::browser;
+use crate::control::browser::{self, clipboard};
 use crate::control::learn::learning::learning;
 use crate::control::what_if::episodes::Episodes;
 use crate::views::common::widgets::act;
@@ -47,6 +47,7 @@ pub(crate) fn compare_dare() {
 
 /// Copies the link to that comparison.
 pub(crate) fn copy_dare_link() {
+    clipboard::reserve();
     browser::spawn(async {
         if let Some((passage, change)) = moves_of_dare().await {
             episode_link::open_for(passage, change, side_by_side::question(change).await);

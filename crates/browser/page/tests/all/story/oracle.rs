@@ -472,9 +472,10 @@ impl Oracle<'_> {
         committed.any(|(_, _, entry)| match detour {
             Detour::Survived => self.any(|leader| leader.role == Role::Leader && leader.term > entry.term),
             Detour::InTime(shortage) => self.lacks_majority(shortage),
-            Detour::Repeated => {
+            Detour::Repeated | Detour::Doubled => {
                 let has_twice = |node: &State| node.log.iter().filter(|it| it.payload == entry.payload).count() > 1;
-                self.ignores_repeats && self.truth.ids().any(|id| self.has(id, has_twice))
+                self.ignores_repeats == matches!(detour, Detour::Repeated)
+                    && self.truth.ids().any(|id| self.has(id, has_twice))
             }
             Detour::SentAgain => self.truth.ids().any(|id| {
                 let is_earlier = |old: &Entry<Command>| old.payload == entry.payload && old.term < entry.term;

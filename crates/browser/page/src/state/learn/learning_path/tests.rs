@@ -209,14 +209,15 @@ fn each_name_of_figure_2_finds_its_lesson_in_both_languages() {
 }
 
 #[test]
-fn the_rule_for_entries_of_earlier_terms_finds_its_six_cards() {
-    let six = [
+fn the_rule_for_entries_of_earlier_terms_finds_its_seven_cards() {
+    let seven = [
         "who-may-lead",
         "figure-8",
         "stored-but-not-committed",
         "exam-question",
         "ask-what-committed",
         "myth-majority-means-committed",
+        "overwrite-a-majority",
     ];
     for (language, queries) in [
         ("en", ["§5.4.2", "5.4.2", "figure 8", "previous term"]),
@@ -224,7 +225,7 @@ fn the_rule_for_entries_of_earlier_terms_finds_its_six_cards() {
     ] {
         let site = Site::new(language);
         for query in queries {
-            assert_eq!(site.search(query), six, "{query}");
+            assert_eq!(site.search(query), seven, "{query}");
         }
     }
 }
@@ -232,7 +233,7 @@ fn the_rule_for_entries_of_earlier_terms_finds_its_six_cards() {
 #[test]
 fn the_name_of_a_kind_finds_its_cards() {
     let (english, german) = (Site::new("en"), Site::new("de"));
-    for (query, in_german, count) in [("challenge", "Herausforderung", 12), ("real bug", "echter Fehler", 5)] {
+    for (query, in_german, count) in [("challenge", "Herausforderung", 14), ("real bug", "echter Fehler", 5)] {
         assert_eq!(english.search(query).len(), count, "{query}");
         assert_eq!(german.search(in_german), english.search(query));
     }
