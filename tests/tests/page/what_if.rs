@@ -87,3 +87,21 @@ fn an_election_has_a_what_if_and_the_links_to_both_play_for_a_reader() {
         },
     );
 }
+
+#[test]
+fn the_what_if_of_a_split_vote_is_tried_in_the_live_cluster() {
+    drive(
+        "?view=simple&election_min=1000&election_max=2000&heartbeat=300",
+        |page| {
+            first_screen(page);
+            set_pace(page, "off");
+            page.click(".node.leader");
+            story_of(page, "You crashed the leader");
+            page.click(".cluster [data-do=what-if]");
+            says(page, ".what-if-offers", "had been split?");
+            page.click_text("[data-do=offer]", "What if the votes had been split?");
+            page.click("#side-by-side[open] [data-do=pair-tie]");
+            says(page, ".story-log", "had no winner");
+        },
+    );
+}

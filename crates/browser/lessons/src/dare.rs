@@ -27,8 +27,8 @@ pub const TURNS_MAX: usize = 60;
 const CALM: Duration = Duration::from_millis(400);
 /// A turn ends after this time in any case.
 const TURN_MAX: Duration = Duration::from_millis(2_000);
-/// How long the run goes on after the harm, so that the other nodes hear of it. It is longer than the usual heartbeat interval.
-const AFTER_HARM: Duration = Duration::from_millis(60);
+/// How long the run goes on after the harm, so that the other nodes hear of it: a heartbeat, its refusal, and the next append.
+const AFTER_HARM: Duration = Duration::from_millis(120);
 /// How long the same moves with the rule are watched after the last one.
 const WATCHED_WITH_RULE: Duration = Duration::from_millis(3_000);
 

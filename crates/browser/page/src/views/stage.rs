@@ -9,7 +9,7 @@ mod lanes;
 mod last_visit;
 mod log_table;
 mod log_tools;
-mod next_step;
+pub(crate) mod next_step;
 mod player;
 mod sentence;
 mod story;

@@ -204,6 +204,20 @@ fn followers_that_know_of_the_commit_protect_the_item_and_the_story_says_so() {
 }
 
 #[test]
+fn the_story_says_why_the_small_side_still_shows_a_lost_item() {
+    for seed in 1..=sweep::size(2, 21) {
+        let mut tab = open(Rule::FullMajority, seed);
+        let harm = play(&mut tab, &["cut 3 4", "3 push 1 7", "repair 3 4"]);
+        let told = text(&checked_story(&mut tab));
+        assert_eq!(harm, Some(Harm::Lost(7)), "seed {seed}");
+        assert!(
+            told.contains("it knows that its own entry is committed."),
+            "seed {seed}: {told}"
+        );
+    }
+}
+
+#[test]
 fn a_move_counts_at_the_stop_whichever_instant_is_shown_and_survives_a_reload() {
     let (rule, all) = (
         Rule::CompareLogsBeforeVoting,

@@ -177,7 +177,13 @@ impl<'a> Telling<'a> {
                 .nodes()
                 .filter(|node| is_member(node) && is_reached(cluster, leader, node))
         };
-        let lagging = reached().find(|node| !is_level(node));
+        // Without some rule, a node can have committed another entry. The episode lasts until it has refused the leader's.
+        let has_refused = self.told(&|told| matches!(told, Claim::Protects { .. })) > 0;
+        let will_refuse = |node: &Node| {
+            let entries = node.entry(goal).zip(leader.entry(goal));
+            !has_refused && entries.is_some_and(|(own, other)| own.term != other.term)
+        };
+        let lagging = reached().find(|node| !is_level(node) || will_refuse(node));
         let is_settled = is_over && lagging.is_none() && is_member(leader) && self.now >= self.scene.held_until;
         if !is_settled && !gives_up {
             return false;

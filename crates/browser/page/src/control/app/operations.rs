@@ -70,7 +70,7 @@ impl App {
                     None => UserAction::Submit(operation),
                 });
                 let note = if self.shows_dare() {
-                    "sent; the story tells the answer"
+                    "sent in a challenge, not to your own cluster"
                 } else {
                     "sent in a branch; the timeline shows the result"
                 };

@@ -125,6 +125,11 @@ fn choice(qid: QueueId) -> Item {
     })
 }
 
+/// Returns the name of the button *Push*, with its next item.
+pub(crate) fn push_label(screen: &Screen) -> String {
+    format!("Push {}", queue_items::offer(PUSHES.get(), screen.queue()).0)
+}
+
 /// The two buttons.
 #[component]
 pub(crate) fn PushPop() -> impl IntoView {
@@ -135,7 +140,7 @@ pub(crate) fn PushPop() -> impl IntoView {
     });
     view! {
         <button class=class data-do="push" title="Add an item at the end of the queue" on:click=act(push)>
-            {Source::Page.text(|screen| format!("Push {}", queue_items::offer(PUSHES.get(), screen.queue()).0))}
+            {Source::Page.text(push_label)}
         </button>
         <button class="quick" data-do="pop" title="Take the oldest item out of the queue"
             disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(pop)>"Pop"</button>

@@ -11,7 +11,7 @@ use crate::views::common::widgets::{act, flag};
 pub(crate) fn IntroductionLine() -> impl IntoView {
     view! {
         <p class="introduction-line" hidden=flag(|app| app.shared_run().is_none())>
-            "This shared run of FTQueue shows Raft: how computers agree on one queue, even when some fail."
+            "FTQueue shows Raft: how computers agree on one queue, even when some fail."
         </p>
     }
 }
@@ -33,10 +33,10 @@ pub(crate) fn Introduction() -> impl IntoView {
     }
 }
 
-/// Reports whether the page shows the run of the link, and has nothing more of it to play.
+/// Reports whether the page shows the run of the link or a branch of it, and has nothing more of it to play.
 fn is_readers_turn(app: &App) -> bool {
     app.shared_run().is_some_and(|shared| {
         let is_shown = shared.start.is_some_and(|(run, _)| run == app.shown_run());
-        is_shown && (shared.kind != LinkKind::Episode || app.shows_other_end())
+        (is_shown && shared.kind != LinkKind::Episode) || (app.shown_run() != LIVE && app.shows_other_end())
     })
 }

@@ -45,7 +45,8 @@ pub(crate) fn NextStep() -> impl IntoView {
     }
 }
 
-fn carry_out(suggestion: Suggestion) {
+/// Does what a suggestion says.
+pub(crate) fn carry_out(suggestion: Suggestion) {
     let app = app();
     let transfer = |id: NodeId| UserAction::Admin(AdminRequest::TransferLeadership(Some(id)));
     match suggestion {

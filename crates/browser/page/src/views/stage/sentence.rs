@@ -175,8 +175,12 @@ fn marked(
     let (start, end) = start.map_or((0, 0), |start| (start, start + name.len()));
     let words = |part: &str| glossary::explained_if(part, Box::new(move |key| is_new(key, place)));
     let is_unnamed = start == end;
+    let verdict = is_harm.then(|| match app().dare_at_stop() {
+        Some(dare) if dare.is_solution => translated("This breaks it."),
+        _ => translated("You broke it."),
+    });
     view! {
-        <p data-own-text="" data-why=question>{is_harm.then(|| view! { <b class="bad">{translated("You broke it.")}</b>" " })}{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
+        <p data-own-text="" data-why=question>{verdict.map(|verdict| view! { <b class="bad">{verdict}</b>" " })}{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
     }
     .into_any()
 }

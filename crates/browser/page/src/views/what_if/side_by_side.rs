@@ -4,13 +4,13 @@ mod stage;
 
 use leptos::prelude::*;
 use page_protocol::LIVE;
-use raft_core::{NodeId, Rule};
-use story::Tempo;
+use raft_core::{Feature, NodeId, Rule};
 use story::requests::{EpisodeRequest, Pair, Passage, Still};
 use story::what_if::Change;
+use story::{Suggestion, Tempo};
 use web_sys::KeyboardEvent;
 
-use crate::control::app::app;
+use crate::control::app::{App, app};
 use crate::control::browser::{self, site_files};
 use crate::control::language::translated;
 use crate::control::what_if::episodes::ask;
@@ -24,7 +24,7 @@ use crate::views::common::screen::Slide;
 use crate::views::common::widgets::{self, act, flag, item, list, text};
 use crate::views::share::episode_link;
 use crate::views::share::introduction::IntroductionLine;
-use crate::views::stage::lit_sentence;
+use crate::views::stage::{lit_sentence, next_step};
 
 const DIALOG: &str = "side-by-side";
 /// How long a sentence stays at least, in wall milliseconds.
@@ -239,7 +239,9 @@ impl Sides {
                 _ => it.question.clone(),
             })
         });
-        let label = text(move |_| self.look(|it| it.pair.ends[side].label.clone().unwrap_or_default()));
+        // The titles of a dare say which rule is off.
+        let label = |it: &Subject, side: usize| it.pair.ends[side].label.clone().filter(|_| it.dared_rule().is_none());
+        let label = text(move |_| self.look(|it| label(it, side).unwrap_or_default()));
         let said = Memo::new(move |_| {
             self.look(|it| {
                 let (text, lit, _) = it.at(side, self.step.get());
@@ -345,8 +347,19 @@ pub(crate) fn SideBySide() -> impl IntoView {
             _ => app().open_next_dare(rule),
         }
     });
+    let can_tie = move |app: &App| {
+        sides.look(|it| it.change == Change::Tie) && !app.shows_past() && browser::processes().is_none()
+    };
+    let tie = act(|| {
+        close();
+        app().player().stop();
+        next_step::carry_out(Suggestion::PaperRaft(Feature::PreVote));
+        next_step::carry_out(Suggestion::Tie);
+    });
+    // A link ends with something to try.
+    let invites = flag(move |app| app.shared_run().is_some() && !app.shows_dare() && sides.is_at_end());
     view! {
-        <dialog id=DIALOG aria-label="What if…" on:keydown=key on:close=closed>
+        <dialog id=DIALOG aria-label="What if…" data-invites=invites on:keydown=key on:close=closed>
             <IntroductionLine />{sides.side(0)}{sides.side(1)}
             <p class="pair-ending" role="status">{ending}</p>
             <div class="pair-controls">
@@ -360,7 +373,9 @@ pub(crate) fn SideBySide() -> impl IntoView {
                 <button data-do="pair-dare" hidden=flag(move |_| !is_dare()) on:click=dare>
                     {text(|app| if app.shows_dare() { "Next rule" } else { "Try it yourself" }.to_owned())}
                 </button>
-                <button data-do="pair-another" hidden=flag(move |_| is_dare()) on:click=another>"Another what-if"</button>
+                <button data-do="pair-tie" hidden=flag(move |app| !can_tie(app)) title="Use the paper’s Raft in your own cluster, and fire all timers at once"
+                    on:click=tie>"Try it live"</button>
+                <button data-do="pair-another" hidden=flag(move |app| is_dare() || can_tie(app)) on:click=another>"Another what-if"</button>
                 <button data-do="pair-go-on" hidden=flag(move |_| is_dare()) title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(sides.go_on()))>"Go on here"</button>
                 <button data-do="pair-link" on:click=act(move || sides.copy_link())>"Copy link"</button>
             </div>

@@ -13,7 +13,9 @@ use crate::control::learn::learning;
 use crate::state::learn::moves::{Move, moves};
 use crate::state::stage::player::Command;
 use crate::views::asking::question_views;
+use crate::views::common::screen::Source;
 use crate::views::common::widgets::{Item, act, current, flag, item, list, pressed, text};
+use crate::views::queue::queue_box;
 
 thread_local! {
     /// The name of a dare, and how many of its hints a person has asked for.
@@ -165,6 +167,9 @@ pub(super) fn DareFoot() -> impl IntoView {
     let next = act(|| app().open_next_dare(untrack(|| with_lesson(|view| Some(view.dare()?.rule)))));
     view! {
         <div class="lesson-foot dare-foot" hidden=lesson_flag(|view| view.dare().is_none())>
+            // In a narrow window, the queue is far below the ring.
+            <button data-do="dare-push" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
+                on:click=act(queue_box::push)>{Source::Page.text(queue_box::push_label)}</button>
             <button data-do="dare-undo" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
                 data-next="[data-do=dare-compare]" on:click=send(LearnRequest::Undo)>"Undo"</button>
             <button data-do="dare-hint" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
