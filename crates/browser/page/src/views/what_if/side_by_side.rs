@@ -348,7 +348,7 @@ pub(crate) fn SideBySide() -> impl IntoView {
         }
     });
     let can_tie = move |app: &App| {
-        sides.look(|it| it.change == Change::Tie) && !app.shows_past() && browser::processes().is_none()
+        sides.look(|it| matches!(it.change, Change::Tie(..))) && !app.shows_past() && browser::processes().is_none()
     };
     let tie = act(|| {
         close();
