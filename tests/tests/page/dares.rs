@@ -2,6 +2,7 @@
 
 use tests::{Page, drive, wait_until};
 
+use crate::geometry::until_arranged;
 use crate::learning::says;
 use crate::simple_layout::{first_screen, flaws};
 use crate::slow_motion::{has_items, is_slow, nodes, set_pace, story_of};
@@ -56,6 +57,7 @@ fn the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link() {
         says(page, ".dare-progress", "1 of 5 rules done.");
         for (width, height) in [(380, 800), (1024, 768), (1440, 900)] {
             page.resize(width, height);
+            until_arranged(page);
             assert_eq!(flaws(page), [""; 0], "{width}");
         }
 
@@ -64,10 +66,12 @@ fn the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link() {
         page.click("[data-do=pair-link]");
         let link = copied(page);
         page.click("[data-do=pair-close]");
-        page.click("[data-do=back-to-now]");
+        page.click_named("Close the lesson");
         wait_until(30.0, "the visitor's own cluster", || page.status().up().count() == 5);
         (1..=5).for_each(|id| has_items(page, id, "42"));
 
+        // A reader has not played yet.
+        page.eval("localStorage.clear()");
         page.go(&format!("?view=simple&nodes=1{link}"));
         says(page, "#side-by-side[open]", "FTQueue shows Raft");
         page.click("[data-do=pair-skip]");

@@ -15,7 +15,10 @@ pub(crate) fn open_lesson(page: &Page, query: &str) {
 
 fn step_stands(page: &Page) {
     wait_until(30.0, "the instant of the step", || {
-        has(page, ".sentence[data-prompt], .lesson .goal")
+        has(
+            page,
+            ".sentence[data-prompt], .lesson .goal, [data-needs~=dare] .lesson .asked",
+        )
     });
 }
 
@@ -25,9 +28,10 @@ fn has(page: &Page, selector: &str) -> bool {
 
 /// Shows the answer to the open question, or the next step.
 pub(crate) fn next(page: &Page) {
-    let before = page.text(".lesson");
+    let texts = || [".lesson-head", ".lesson-body"].map(|part| page.text(part));
+    let before = texts();
     crate::time::presses(page, "lesson-next");
-    wait_until(30.0, "the next text", || page.text(".lesson") != before);
+    wait_until(30.0, "the next text", || texts() != before);
     step_stands(page);
 }
 
@@ -62,7 +66,7 @@ const WATCH_PILLS: &str = "
     };";
 
 /// Waits until no frame is due, because things make way for each other over a few frames. In a task, time may run, so the page never stands.
-fn until_arranged(page: &Page) {
+pub(crate) fn until_arranged(page: &Page) {
     page.eval(
         "const isArranged = () => document.querySelector('[data-still], .lesson .goal');
          for (let frame = 0; frame < 6 || !isArranged(); frame++) await new Promise(requestAnimationFrame);",

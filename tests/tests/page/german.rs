@@ -68,7 +68,15 @@ fn the_simple_layout_in_german_meets_no_english_text() {
         // Every suggestion in turn. Switching slow motion off keeps this short.
         crate::slow_motion::set_pace(page, "off");
         for _ in 0..15 {
+            let opens_dare = page.text("[data-do=suggestion]").contains("Regel");
             page.click(":is(.quick, .cut-button, .stage-foot button).next:not([hidden])");
+            if opens_dare {
+                crate::dares::waits_with(page, "Du bist am Zug.");
+                page.click("[data-do=dare-show]");
+                crate::dares::waits_with(page, "ist es weg.");
+                shows(page, ".lesson", "Dieselben Züge mit der Regel");
+                page.click(".lesson .close");
+            }
             wait_until(20.0, "the next suggestion", || {
                 let is_over = "for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
                                return !!document.querySelector(':is(.quick, .cut-button, [data-do=suggestion]).next:not([hidden])')";

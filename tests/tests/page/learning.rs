@@ -139,7 +139,7 @@ fn a_lesson_by_keyboard_alone() {
         page.find("[data-lesson=figure-8]");
         assert!(!is_visible(page, "[data-lesson=figure-8]"));
         page.type_into("#gallery input[type=search]", "previous term");
-        says(page, "#gallery", "Found: 6");
+        says(page, "#gallery", "Found: 7");
         assert!(is_visible(page, "[data-lesson=figure-8]") && !is_visible(page, "[data-lesson=five-copies]"));
     });
 }
@@ -265,9 +265,10 @@ fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
         ring_has(5);
         wait_until(30.0, "the label", || is_visible(page, ".lesson-features .warn"));
         while !page.text(".lesson-features").contains("without “pre-vote”") {
-            let before = page.text(".lesson");
+            let texts = || [".lesson-head", ".lesson-body"].map(|part| page.text(part));
+            let before = texts();
             page.click("[data-do=lesson-next]");
-            wait_until(30.0, "the next text", || page.text(".lesson") != before);
+            wait_until(30.0, "the next text", || texts() != before);
         }
         says(page, ".mode", "Live");
         ring_has(3);

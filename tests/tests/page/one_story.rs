@@ -24,7 +24,8 @@ fn screens(page: &Page) -> Vec<String> {
          // The clock has the instant as soon as a frame has drawn it.
          const time = (Math.round(past.at_us / 1000) / 1000).toFixed(3);
          const is_drawn = () => button.parentElement.matches('.shown') && document.querySelector('output.time').textContent.includes(time);
-         while (!is_drawn()) await new Promise(requestAnimationFrame);
+         // You appear with your tickets once a frame has found a place for you.
+         while (!is_drawn() || document.querySelector('.cluster .client').hidden) await new Promise(requestAnimationFrame);
          const parts = [...document.querySelectorAll('.sentence, .headline, .node-caption b, .side-size, .tickets, .queue-items')];
          return [past.at_us, past.hash, button.closest('.episode').firstChild.textContent, ...parts.map((it) => it.textContent)].join(' | ');"
     ))

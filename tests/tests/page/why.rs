@@ -3,6 +3,7 @@
 use tests::{Page, drive, eventually, wait_until};
 use thirtyfour::Key;
 
+use crate::geometry::until_arranged;
 use crate::learning::says;
 use crate::simple_layout::{first_screen, flaws};
 use crate::time::{past, recorded_leader};
@@ -137,6 +138,7 @@ fn an_election_is_stepped_through_in_the_code_and_a_sentence_leads_into_its_mess
         says(page, "#inside .card-fields [data-meant]", "prevLogIndex");
         says(page, "#inside .card-checks", "previous entry");
         page.find(".log-rows [data-meant]");
+        until_arranged(page);
         assert_eq!(flaws(page), [""; 0]);
         key(page, Key::Escape);
         page.click("[data-do=back-to-now]");
