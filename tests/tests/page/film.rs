@@ -8,7 +8,6 @@ use std::time::Instant;
 use tests::{Page, drive, wait_until};
 
 use crate::dares::{MOVES, waits_with};
-use crate::geometry::{go_to_sentence, sentences};
 use crate::learning::says;
 use crate::pictures::folder;
 use crate::simple_layout::first_screen;
@@ -76,7 +75,7 @@ impl Film<'_> {
 #[ignore = "it writes pictures: cargo xtask film"]
 fn of_a_crash_a_look_inside_and_a_lost_item() {
     drive("?view=simple&theme=light", |page| {
-        page.resize(1340, 800);
+        page.resize(1340, 870);
         first_screen(page);
         // The recorder is compiled by then.
         page.eval("await ftqueue.timings()");
@@ -92,8 +91,10 @@ fn of_a_crash_a_look_inside_and_a_lost_item() {
         film.play(".node.leader");
         film.rest(0.8);
 
-        let win = sentences(page).iter().rposition(|it| it.contains("becomes leader"));
-        go_to_sentence(page, win.expect("an election has a winner"));
+        page.eval(
+            "[...document.querySelectorAll('.episode [data-at]')].findLast((it) => it.textContent.includes('becomes leader')).click()",
+        );
+        says(page, ".sentence", "becomes leader");
         film.click(".log-row.leads b");
         says(page, "#page", "currentTerm");
         film.rest(2.2);

@@ -88,7 +88,7 @@ pub fn film(workspace: &Workspace) -> Result<()> {
     const BYTES_MAX: u64 = 1_000_000;
     /// Makes the frames smaller, and gives them one palette, so that each stores only what has changed.
     const FILTERS: &str =
-        "scale=1005:-1:flags=lanczos,split[a][b];[a]palettegen=max_colors=96[p];[b][p]paletteuse=dither=none";
+        "scale=912:-1:flags=lanczos,split[a][b];[a]palettegen=max_colors=80[p];[b][p]paletteuse=dither=none";
     if tools::find("ffmpeg").is_none() {
         ensure!(
             packages::can_install(),
