@@ -121,7 +121,7 @@ fn effects(step: &Transition) -> Vec<RuleUse> {
         _ => None,
     });
     if let Some(rule) = unreported
-        .map(|rule| rules::dated(rule, step.at))
+        .map(|rule| rules::dated(rule, step))
         .filter(|rule| !effects.contains(rule))
     {
         effects.push(rule);

@@ -289,7 +289,7 @@ impl Search<'_> {
             _ => false,
         })?;
         if step.after.view().role == Role::Leader {
-            return Some(rules::dated(replication::own_entry(&step, index), step.at));
+            return Some(rules::dated(replication::own_entry(&step, index), &step));
         }
         rules::behind(&step, &event)
     }
