@@ -121,7 +121,7 @@ fn effects(step: &Transition) -> Vec<RuleUse> {
         _ => None,
     });
     if let Some(rule) = unreported
-        .map(|rule| rules::dated(rule, step))
+        .map(|rule| rules::dated(rule, step.at))
         .filter(|rule| !effects.contains(rule))
     {
         effects.push(rule);

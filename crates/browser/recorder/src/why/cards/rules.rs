@@ -65,17 +65,16 @@ pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
         E::Membership(M::ChangeRefused(refusal)) => others::refused_change(step, refusal),
         _ => return None,
     };
-    Some(dated(rule, step))
+    Some(dated(rule, step.at))
 }
 
 /// Lets the questions of a rule ask about the instant of its step. A count is explained with the answer that has just arrived. Any other
 /// value is explained as the node has found it, because the step may change it.
-pub(super) fn dated(mut rule: RuleUse, step: &Transition) -> RuleUse {
-    let (step_at, before) = (step.at, Instant(step.at.0.saturating_sub(1)));
+pub(super) fn dated(mut rule: RuleUse, step_at: Instant) -> RuleUse {
+    let before = Instant(step_at.0.saturating_sub(1));
     for check in &mut rule.checks {
         let at = match check.question.parse() {
             Ok(Topic::Role(_) | Topic::Leads(_) | Topic::Committed(..)) => step_at,
-            Ok(Topic::Term(_)) if step.is_term_new => step_at,
             Ok(_) => before,
             Err(_) => continue,
         };

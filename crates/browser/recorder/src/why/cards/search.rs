@@ -289,7 +289,7 @@ impl Search<'_> {
             _ => false,
         })?;
         if step.after.view().role == Role::Leader {
-            return Some(rules::dated(replication::own_entry(&step, index), &step));
+            return Some(rules::dated(replication::own_entry(&step, index), step.at));
         }
         rules::behind(&step, &event)
     }

@@ -20,8 +20,6 @@ pub(super) struct Transition {
     pub(super) events: Vec<Event>,
     /// Whether a person has ended the timer.
     pub(super) is_by_hand: bool,
-    /// Whether an earlier message of the same step has raised the term.
-    pub(super) is_term_new: bool,
 }
 
 /// Returns a core that behaves exactly like this one.
@@ -55,7 +53,6 @@ impl Transition {
             message: Some((from, message)),
             events: out.events,
             is_by_hand: false,
-            is_term_new: false,
         })
     }
 
@@ -70,9 +67,7 @@ impl Transition {
                 let (from, message) = (id.from, start.arriving_message(*id)?.clone());
                 // A duplicate has the same id, so only the place in the list tells the two apart.
                 if trigger.is_some_and(|trigger| std::ptr::eq(trigger, event)) {
-                    let is_term_new = before.view().term != start.view().term;
-                    let own = Transition::by_message(before, step.at(), from, message)?;
-                    return Some(Transition { is_term_new, ..own });
+                    return Transition::by_message(before, step.at(), from, message);
                 }
                 before.take(step.at(), Input::Receive { from, message }, &mut Outbox::default());
             }
@@ -88,7 +83,6 @@ impl Transition {
             message: None,
             events: events.collect(),
             is_by_hand: step.is_by_hand,
-            is_term_new: false,
         })
     }
 
