@@ -1,4 +1,4 @@
-//! Introduces the run of a link to a reader who has never heard of Raft.
+//! When a person opens a shared link, one line says what FTQueue is. At the end of the run, it suggests something to try.
 
 use leptos::prelude::*;
 use page_protocol::LIVE;

@@ -1,7 +1,7 @@
 //! Hurries through a push or an election that a person has already seen twice.
 //!
-//! The stage shows the heading while such an episode runs, and then only its last sentence. The story has all sentences, so the list and
-//! *Replay* have them, too. From the first unusual sentence on, the episode is told in full.
+//! The stage shows the heading while such an episode runs, and then only its last sentence. The list of the story and *Replay* still
+//! show every sentence. If something unusual happens, such as a split vote, the stage shows each sentence from there on.
 
 use story::{Place, Reader};
 
