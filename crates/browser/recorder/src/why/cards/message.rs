@@ -34,7 +34,7 @@ pub(super) fn card(recording: &Recording, sent: SentMessage) -> Option<MessageCa
             .events
             .iter()
             .position(|event| *event == NodeEvent::Received { message: sent.id })?;
-        Transition::recorded(start, step, position)
+        Transition::recorded(&past, start, step, position)
     });
     let known = waiting.or_else(|| end.as_ref()?.0.arriving_message(sent.id).cloned());
     let (message, is_lost) = match known {
@@ -121,7 +121,7 @@ fn effects(step: &Transition) -> Vec<RuleUse> {
         _ => None,
     });
     if let Some(rule) = unreported
-        .map(|rule| rules::dated(rule, step.at))
+        .map(|rule| rules::dated(rule, step))
         .filter(|rule| !effects.contains(rule))
     {
         effects.push(rule);

@@ -8,7 +8,7 @@ pub(super) mod others;
 pub(super) mod replication;
 mod values;
 
-use raft_core::{CommitHold, Event, FollowReason, Instant, LeadershipEvent, MembershipEvent};
+use raft_core::{CommitHold, Event, FollowReason, LeadershipEvent, MembershipEvent};
 use story::cards::RuleUse;
 
 use super::transition::Transition;
@@ -65,17 +65,21 @@ pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
         E::Membership(M::ChangeRefused(refusal)) => others::refused_change(step, refusal),
         _ => return None,
     };
-    Some(dated(rule, step.at))
+    Some(dated(rule, step))
 }
 
 /// Lets the questions of a rule ask about the instant of its step. A count is explained with the answer that has just arrived. Any other
-/// value is explained as the node has found it, because the step may change it.
-pub(super) fn dated(mut rule: RuleUse, step_at: Instant) -> RuleUse {
-    let before = Instant(step_at.0.saturating_sub(1));
+/// value is explained as the node has found it, because the step may change it. A node can take several steps at one
+/// instant, though: a term that an earlier one of them has set is not there a microsecond before.
+pub(super) fn dated(mut rule: RuleUse, step: &Transition) -> RuleUse {
+    let found_at = |question: &str| match question.parse() {
+        Ok(Topic::Term(id)) if id == step.id() && step.is_term_new => step.at,
+        _ => step.just_before(),
+    };
     for check in &mut rule.checks {
         let at = match check.question.parse() {
-            Ok(Topic::Role(_) | Topic::Leads(_) | Topic::Committed(..)) => step_at,
-            Ok(_) => before,
+            Ok(Topic::Role(_) | Topic::Leads(_) | Topic::Committed(..)) => step.at,
+            Ok(_) => found_at(&check.question),
             Err(_) => continue,
         };
         check.question = format!("at instant {at}, {}", check.question);
@@ -83,9 +87,9 @@ pub(super) fn dated(mut rule: RuleUse, step_at: Instant) -> RuleUse {
     let values = rule.code.iter_mut().flat_map(|code| &mut code.values);
     for value in values.filter(|value| !value.question.is_empty()) {
         let at = if values::is_found(&value.expression) {
-            before
+            found_at(&value.question)
         } else {
-            step_at
+            step.at
         };
         value.question = format!("at instant {at}, {}", value.question);
     }

@@ -247,9 +247,10 @@ impl Search<'_> {
     /// Returns the last wanted event of a node within a few seconds, and its transition.
     fn decision(self, id: NodeId, is_wanted: Wanted) -> Option<(Transition, Event)> {
         let is_found = |event: &NodeEvent| matches!(event, NodeEvent::Raft(event) if is_wanted(event));
-        let (start, step) = Past::of(self.recording, id).last_step_with_start(self.at, &is_found)?;
+        let past = Past::of(self.recording, id);
+        let (start, step) = past.last_step_with_start(self.at, &is_found)?;
         let (position, event) = step.find(|event| is_wanted(event).then(|| event.clone()))?;
-        Some((Transition::recorded(&start, &step, position)?, event))
+        Some((Transition::recorded(&past, &start, &step, position)?, event))
     }
 
     fn rule(self, id: NodeId, is_wanted: Wanted) -> Option<RuleUse> {
@@ -289,7 +290,7 @@ impl Search<'_> {
             _ => false,
         })?;
         if step.after.view().role == Role::Leader {
-            return Some(rules::dated(replication::own_entry(&step, index), step.at));
+            return Some(rules::dated(replication::own_entry(&step, index), &step));
         }
         rules::behind(&step, &event)
     }

@@ -5,7 +5,7 @@ use node::protocol::NodeEvent;
 use node::{Node, Replica, codec};
 use raft_core::{Event, Input, Instant, Message, NodeId, Outbox, Raft};
 
-use crate::why::past::Step;
+use crate::why::past::{Past, Step};
 
 /// The core of a node.
 pub(super) type Core = Raft<Replica>;
@@ -20,6 +20,8 @@ pub(super) struct Transition {
     pub(super) events: Vec<Event>,
     /// Whether a person has ended the timer.
     pub(super) is_by_hand: bool,
+    /// Whether an earlier input of the same instant has raised the term.
+    pub(super) is_term_new: bool,
 }
 
 /// Returns a core that behaves exactly like this one.
@@ -53,14 +55,21 @@ impl Transition {
             message: Some((from, message)),
             events: out.events,
             is_by_hand: false,
+            is_term_new: false,
         })
     }
 
     /// Returns the part of a recorded step that has the event at a position. `start` is the node before the step.
-    ///
+    pub(super) fn recorded(past: &Past, start: &Node, step: &Step, position: usize) -> Option<Transition> {
+        let part = Transition::part_of_step(start, step, position)?;
+        let earlier = past.node_at(part.just_before());
+        let is_term_new = earlier.is_some_and(|node| node.view().term != part.before.view().term);
+        Some(Transition { is_term_new, ..part })
+    }
+
     /// One step can deliver several messages. If two candidates ask at once, the second finds that the vote is given. So the copy gets
     /// the earlier messages first.
-    pub(super) fn recorded(start: &Node, step: &Step, position: usize) -> Option<Transition> {
+    fn part_of_step(start: &Node, step: &Step, position: usize) -> Option<Transition> {
         let (mut before, trigger) = (copy(start.core())?, step.trigger(position + 1));
         for event in &step.events[..=position] {
             if let NodeEvent::Received { message: id } = event {
@@ -83,7 +92,13 @@ impl Transition {
             message: None,
             events: events.collect(),
             is_by_hand: step.is_by_hand,
+            is_term_new: false,
         })
+    }
+
+    /// Returns the last instant before this one.
+    pub(super) fn just_before(&self) -> Instant {
+        Instant(self.at.0.saturating_sub(1))
     }
 
     /// Returns the node.
