@@ -38,6 +38,10 @@ impl Page {
     /// Waits until the recorder runs.
     #[track_caller]
     pub fn recorder_within(&self, seconds_max: f64) {
-        wait_until(seconds_max, "the recorder", || !self.text(".time-panel").is_empty());
+        // Only the recorder can answer this question. The controls of the timeline are there before it.
+        self.eval("window.hasRecorder = false; ftqueue.past().then(() => { window.hasRecorder = true; });");
+        wait_until(seconds_max, "the recorder", || {
+            self.eval("return window.hasRecorder") == true
+        });
     }
 }
