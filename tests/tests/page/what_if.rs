@@ -105,3 +105,17 @@ fn the_what_if_of_a_split_vote_is_tried_in_the_live_cluster() {
         },
     );
 }
+
+#[test]
+fn the_card_of_a_node_splits_the_vote() {
+    drive(
+        "?view=simple&election_min=1000&election_max=2000&heartbeat=300",
+        |page| {
+            first_screen(page);
+            set_pace(page, "off");
+            page.click_named("Card of Node 1");
+            page.click_text(".card-actions button", "Split the vote");
+            says(page, ".story-log", "had no winner");
+        },
+    );
+}

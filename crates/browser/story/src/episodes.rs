@@ -50,7 +50,7 @@ pub use routine::Routine;
 pub use scene::keeps_log;
 use scene::{Request, Scene, Telling};
 use suggestion::Tried;
-pub use suggestion::{Suggestion, as_in_paper};
+pub use suggestion::{Suggestion, as_in_paper, tying_nodes};
 pub use wording::name as call_name;
 pub(crate) use wording::{NAMED_MAX, listed, named};
 

@@ -32,8 +32,8 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 
 const SECONDS: u32 = 6;
 
-/// The kinds of claims that the seeds cannot reach. Other tests here have them.
-const NOT_DRAWN: [&str; 5] = ["Set", "AnsweredMany", "Stretched", "Unseen", "Violated"];
+/// The kinds of claims that the seeds cannot reach. Other tests have them: `Protects`, which needs a rule off, is in those of the dares.
+const NOT_DRAWN: [&str; 6] = ["Set", "Protects", "AnsweredMany", "Stretched", "Unseen", "Violated"];
 /// No text may have one of these.
 const BANNED: [&str; 10] = [
     "trial",
@@ -455,4 +455,41 @@ fn only_the_last_episodes_are_kept() {
     }
     let numbers = stage.story().episodes().iter().map(|episode| episode.number);
     assert!(numbers.eq(101..=300));
+}
+
+#[test]
+fn a_split_vote_is_offered_exactly_where_one_click_causes_it() {
+    for (nodes, down, is_offered) in [
+        (1, 0, false),
+        (3, 0, false),
+        (4, 0, true),
+        (5, 0, true),
+        (5, 2, true),
+        (5, 3, false),
+        (7, 1, true),
+    ] {
+        for seed in 0..sweep::size(1, 20) {
+            let mut scenario = calm(nodes, Features::default());
+            scenario.settings.seed = seed;
+            let mut stage = Stage::new(&scenario, Sight::default());
+            stage.run(Duration::from_millis(1_000));
+            let leader = stage.cluster.leader().unwrap().id;
+            stage.act(
+                (1..=down)
+                    .map(|after| Act::Crash(NodeId((leader.0 + after - 1) % nodes + 1)))
+                    .collect::<Vec<_>>(),
+            );
+            stage.run(Duration::from_millis(1_000));
+            let case = format!("{down} of {nodes} are down, seed {seed}");
+            assert_eq!(!story::tying_nodes(&stage.cluster).is_empty(), is_offered, "{case}");
+            if is_offered {
+                follow(&mut stage, &Suggestion::Tie);
+                let told = &stage.story().episodes().last().unwrap().sentences.clone();
+                let is_after_tie =
+                    |told: &story::Sentence| matches!(told.claim, story::Claim::Wins { unwon: Some(_), .. });
+                assert!(told.iter().any(is_after_tie), "{case}: {told:#?}");
+                assert_eq!(stage.errors, [""; 0], "{case}");
+            }
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use ftqueue::{Operation, Write};
 use node::protocol::{AdminRequest, MessageId, WORKERS_MAX};
-use raft_core::{Feature, Features, NodeId, Standing};
+use raft_core::{Feature, Features, NodeId, Role, Standing};
 
 use super::gesture::Gesture;
 use super::scene::{cut_links, keeps_log};
@@ -37,7 +37,7 @@ pub enum Suggestion {
     TakeRule,
     /// Switch off the extensions that the paper's Raft lacks, because this one has defeated the person.
     PaperRaft(Feature),
-    /// Fire the timers of all followers at once.
+    /// Fire the timers of the [`tying_nodes`] at once, in the paper's Raft.
     Tie,
     /// Cut all links of this node, which leads.
     Isolate(NodeId),
@@ -147,6 +147,18 @@ pub fn as_in_paper(features: Features) -> Features {
         rejoin_as_learner: features.rejoin_as_learner,
         ..Features::NONE
     }
+}
+
+/// Returns the nodes whose timers, fired at once, split the vote: all working voters but the leader. Each votes for itself.
+///
+/// It is empty if no tie can come of that. Of three nodes, for example, the leader's vote would give one of the other two a majority.
+pub fn tying_nodes(cluster: &Cluster) -> Vec<NodeId> {
+    let voters = cluster
+        .nodes()
+        .filter(|node| works(node) && node.standing == Standing::Voter);
+    let (leaders, others): (Vec<_>, Vec<_>) = voters.partition(|node| node.role() == Some(Role::Leader));
+    let can_tie = shortage(cluster).is_none() && others.len() > 1 && 1 + leaders.len() < cluster.tally(&works).needed;
+    others.iter().filter(|_| can_tie).map(|node| node.id).collect()
 }
 
 /// A step of the tour.
@@ -382,7 +394,7 @@ impl Tried {
         let features = cluster.options.features;
         match self.last? {
             Step::Fire if features.pre_vote => Some(Suggestion::PaperRaft(Feature::PreVote)),
-            Step::Fire if !self.has(Step::Tie) && cluster.configuration().voters().count() > 2 => Some(Suggestion::Tie),
+            Step::Fire if !self.has(Step::Tie) && !tying_nodes(cluster).is_empty() => Some(Suggestion::Tie),
             Step::Isolate if features.check_quorum && self.has_resigned && self.has(Step::Dare) => {
                 Some(Suggestion::PaperRaft(Feature::CheckQuorum))
             }

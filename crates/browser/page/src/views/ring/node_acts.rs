@@ -4,6 +4,7 @@ use leptos::prelude::*;
 use node::protocol::AdminRequest;
 use page_protocol::ActionKind;
 use raft_core::{NodeId, Role, Standing};
+use story::Suggestion;
 use story::cluster::Node;
 use trace::UserAction;
 
@@ -12,6 +13,7 @@ use crate::control::app::{App, app};
 use crate::control::learn::learning::learning;
 use crate::views::rules;
 use crate::views::settings::delete_dialogs;
+use crate::views::stage::next_step;
 
 /// An action on a node.
 pub(crate) struct NodeAct {
@@ -137,6 +139,13 @@ const FIRE_TIMER: NodeAct = NodeAct {
     is_possible: |_, node| node.is_up(),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers),
 };
+/// Lets all voters but the leader stand at once, whichever node it is asked of.
+const SPLIT_VOTE: NodeAct = NodeAct {
+    label: |_, _| "Split the vote",
+    does: |_| next_step::carry_out(Suggestion::Tie),
+    is_possible: |app, _| next_step::can_split_vote(app),
+    is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers) && allowed.contains(&ActionKind::Extensions),
+};
 const ADD_NODE: NodeAct = NodeAct {
     label: |_, _| "Add node",
     does: |_| members::add(Standing::Voter),
@@ -151,7 +160,7 @@ const RULES: NodeAct = NodeAct {
 };
 
 /// The actions that the card of a node always shows, and those that it unfolds.
-pub(crate) const COMMON: &[NodeAct] = &[CRASH, PAUSE, ISOLATE, FIRE_TIMER];
+pub(crate) const COMMON: &[NodeAct] = &[CRASH, PAUSE, ISOLATE, FIRE_TIMER, SPLIT_VOTE];
 pub(crate) const FURTHER: &[NodeAct] = &[
     MAKE_DEAF,
     WIPE,

@@ -3,14 +3,14 @@
 use leptos::prelude::*;
 use node::protocol::{AdminRequest, MessageAction};
 use page_protocol::Request;
-use raft_core::{Feature, NodeId, Role, Standing};
+use raft_core::{Feature, NodeId, Standing};
 use story::diagnosis::best_log;
-use story::{Suggestion, as_in_paper};
+use story::{Suggestion, as_in_paper, tying_nodes};
 use trace::UserAction;
 use web_sys::MouseEvent;
 
 use super::wall;
-use crate::control::app::app;
+use crate::control::app::{App, app};
 use crate::views::common::widgets::{self, flag, text};
 use crate::views::learn::gallery;
 use crate::views::queue::queue_box;
@@ -45,6 +45,11 @@ pub(crate) fn NextStep() -> impl IntoView {
     }
 }
 
+/// Reports whether [`Suggestion::Tie`] would split the vote. Server processes keep the extensions that prevent it.
+pub(crate) fn can_split_vote(app: &App) -> bool {
+    (app.shows_past() || !app.live.borrow().are_processes()) && !tying_nodes(&app.shown()).is_empty()
+}
+
 /// Does what a suggestion says.
 pub(crate) fn carry_out(suggestion: Suggestion) {
     let app = app();
@@ -60,13 +65,11 @@ pub(crate) fn carry_out(suggestion: Suggestion) {
         Suggestion::TakeRule => app.open_next_dare(None),
         Suggestion::PaperRaft(_) => app.act(UserAction::SetFeatures(as_in_paper(app.options().features))),
         Suggestion::Tie => {
-            let followers = Vec::from_iter(
-                app.shown()
-                    .nodes()
-                    .filter(|node| node.role() == Some(Role::Follower))
-                    .map(|node| node.id),
-            );
-            followers.into_iter().for_each(|id| app.act(UserAction::FireTimer(id)));
+            let (features, nodes) = (app.options().features, tying_nodes(&app.shown()));
+            if features != as_in_paper(features) {
+                app.act(UserAction::SetFeatures(as_in_paper(features)));
+            }
+            nodes.into_iter().for_each(|id| app.act(UserAction::FireTimer(id)));
         }
         Suggestion::Isolate(id) => app.toggle_isolated(id),
         Suggestion::Disturb { node, pre_vote } => {

@@ -4,7 +4,7 @@ mod stage;
 
 use leptos::prelude::*;
 use page_protocol::LIVE;
-use raft_core::{Feature, NodeId, Rule};
+use raft_core::{NodeId, Rule};
 use story::requests::{EpisodeRequest, Pair, Passage, Still};
 use story::what_if::Change;
 use story::{Suggestion, Tempo};
@@ -348,12 +348,11 @@ pub(crate) fn SideBySide() -> impl IntoView {
         }
     });
     let can_tie = move |app: &App| {
-        sides.look(|it| matches!(it.change, Change::Tie(..))) && !app.shows_past() && browser::processes().is_none()
+        sides.look(|it| matches!(it.change, Change::Tie(..))) && !app.shows_past() && next_step::can_split_vote(app)
     };
     let tie = act(|| {
         close();
         app().player().stop();
-        next_step::carry_out(Suggestion::PaperRaft(Feature::PreVote));
         next_step::carry_out(Suggestion::Tie);
     });
     // A link ends with something to try.

@@ -99,11 +99,11 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             Vec::new()
         }
         Suggestion::Tie => {
-            let followers = stage
-                .cluster
-                .nodes()
-                .filter(|node| node.role() == Some(raft_core::Role::Follower));
-            followers.map(|node| Act::FireTimer(node.id)).collect()
+            stage.set_features(story::as_in_paper(stage.cluster.options.features));
+            story::tying_nodes(&stage.cluster)
+                .into_iter()
+                .map(Act::FireTimer)
+                .collect()
         }
         Suggestion::RepairAll => repair(&stage.cluster),
         Suggestion::Release(message, to) => vec![Act::Message(message, to, node::protocol::MessageAction::Release)],
