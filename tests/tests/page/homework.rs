@@ -1,6 +1,6 @@
 //! The dialog *Picture*.
 
-use tests::{Page, eventually};
+use tests::{Page, drive, eventually, wait_until};
 
 use crate::learning::says;
 use crate::tidying::{close_dialog, new_queue};
@@ -26,4 +26,18 @@ pub(crate) fn a_picture_is_shown_before_it_is_copied(page: &Page) {
         true
     );
     close_dialog(page);
+}
+
+#[test]
+fn the_picture_of_figure_8_gets_its_later_stages_with_one_click() {
+    drive("?view=simple&learn=figure-8", |page| {
+        says(page, ".lesson", "Stages (a) to (c)");
+        page.click("#files summary");
+        page.click("[data-do=picture]");
+        let chosen = || page.eval("return document.querySelectorAll('.picture-choices :checked').length");
+        wait_until(30.0, "three stages", || chosen() == 3);
+        page.click("[data-do=later-steps]");
+        wait_until(30.0, "five stages", || chosen() == 5);
+        assert_eq!(page.eval("return document.querySelector('.picture-rest').hidden"), true);
+    });
 }

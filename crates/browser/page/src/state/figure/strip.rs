@@ -166,6 +166,8 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
         Claim::Violated { .. } | Claim::Lost { .. } | Claim::Overwrites { .. } | Claim::Drops { .. } => 0,
         Claim::Wins { .. } | Claim::CaughtUp { .. } | Claim::Done { .. } => 1,
         Claim::Links { .. } | Claim::Split { .. } | Claim::TimesOut { .. } => 3,
+        // These would say nothing about the logs.
+        Claim::Pending | Claim::Set(_) | Claim::Unfinished | Claim::Altered { .. } => 4,
         _ => 2,
     };
     let best = |same: &[(usize, Vec<End>)]| {

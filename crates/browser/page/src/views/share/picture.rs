@@ -3,6 +3,7 @@
 use js_sys::{Array, Function, Promise, Uint8Array};
 use leptos::html::Canvas;
 use leptos::prelude::*;
+use page_protocol::{LearnRequest, LessonKind};
 use story::requests::{EpisodeRequest, Still};
 use story::{Claim, Sentence};
 use wasm_bindgen::prelude::*;
@@ -38,6 +39,8 @@ struct Pictures {
     /// What has become of the last request.
     outcome: RwSignal<String>,
     canvas: NodeRef<Canvas>,
+    /// Whether the story of a situation's later steps is on its way.
+    awaits_rest: RwSignal<bool>,
 }
 
 thread_local! {
@@ -52,13 +55,48 @@ pub(crate) fn open() {
     pictures.figure.set(None);
     pictures.episodes.set(Episodes::default());
     dialog::open(DIALOG);
-    pictures.attempt(async move {
-        pictures.episodes.set(Episodes::of_shown_run().await?);
-        pictures.suggest(is_lesson).await
-    });
+    pictures.load(is_lesson);
+}
+
+/// Returns the last step of the shown situation, if the run ends before it. Figure 8 has its stages (d) and (e) in later steps.
+fn later_last_step() -> Option<u32> {
+    learning().lesson.with(|view| {
+        let view = view.as_ref().filter(|view| view.about.kind == LessonKind::Situation)?;
+        let last = view.about.steps.checked_sub(1)?;
+        (view.run == Some(app().shown_run()) && view.bookmark.step < last).then_some(last)
+    })
 }
 
 impl Pictures {
+    /// Reads the episodes of the shown run, and draws a first choice of their sentences.
+    fn load(self, is_whole_run: bool) {
+        self.awaits_rest.set(false);
+        self.attempt(async move {
+            self.episodes.set(Episodes::of_shown_run().await?);
+            self.suggest(is_whole_run).await
+        });
+    }
+
+    /// Goes to the last step of the situation. [`Pictures::draw_rest_on_arrival`] draws it.
+    fn add_later_steps(self) {
+        if let Some(last) = untrack(later_last_step) {
+            self.awaits_rest.set(true);
+            app().learn(LearnRequest::Go(last));
+        }
+    }
+
+    fn draw_rest_on_arrival(self) {
+        Effect::new(move || {
+            app().signals.story.track();
+            let is_longer = app()
+                .other_story()
+                .is_some_and(|told| told.until > self.episodes.read_untracked().end);
+            if self.awaits_rest.get() && is_longer {
+                untrack(|| self.load(true));
+            }
+        });
+    }
+
     /// Carries out a request, and says why if it fails.
     fn attempt(self, work: impl Future<Output = Result<(), String>> + 'static) {
         self.outcome.set(String::new());
@@ -204,6 +242,7 @@ impl Pictures {
 #[component]
 pub(crate) fn PictureDialog() -> impl IntoView {
     let pictures = PICTURES.with(|pictures| *pictures);
+    pictures.draw_rest_on_arrival();
     let choices = list(Box::new(move || {
         let told = pictures
             .episodes
@@ -233,6 +272,10 @@ pub(crate) fn PictureDialog() -> impl IntoView {
                 <button data-do="turning-points" on:click=act(move || pictures.attempt(pictures.suggest(true)))>"Where the logs change"</button>
                 <label><input type="checkbox" prop:checked=flag(move |_| pictures.shows_terms.get()) on:change=set_terms /><span>"Terms in the entries, as in the paper"</span></label>
             </div>
+            <p class="picture-rest" hidden=flag(|_| later_last_step().is_none())>
+                <span>"This run goes on in later steps, which the picture lacks."</span>
+                <button data-do="later-steps" class="on" data-next="[data-do=save-png]" on:click=act(move || pictures.add_later_steps())>"Add the later steps"</button>
+            </p>
             <div class="picture-body">
                 <div class="picture-choices">{choices}</div>
                 <div class="picture-frame" tabindex="0"><canvas node_ref=pictures.canvas role="img" aria-label="The picture" hidden=lacks_picture()></canvas></div>
