@@ -43,7 +43,7 @@ use next_step::NextStep;
 #[component]
 pub(super) fn StageFoot() -> impl IntoView {
     let is_early = flag(|app| {
-        let has_episode = app.shows_past() || (app.has_person_acted() && app.slowed().is_none());
+        let has_episode = app.shows_past() || app.has_person_acted();
         !has_episode || app.may_ask_recorder().is_err()
     });
     view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep /></div> }

@@ -7,6 +7,7 @@ use crate::control::app::app;
 use crate::control::browser;
 use crate::control::learn::learning::learning;
 use crate::state::inside::selection::SideTab;
+use crate::state::stage::player::Command;
 use crate::views::common::widgets::{Flag, act};
 
 /// The button.
@@ -15,8 +16,11 @@ pub(crate) fn WhatIfButton(hidden: Flag) -> impl IntoView {
     view! { <button data-do="what-if" title="See what else could have happened" hidden=hidden on:click=act(open)>"What if…"</button> }
 }
 
-/// Shows the panel.
+/// Shows the panel. It needs the end of the episode, so a story that is still being told is skipped.
 pub(crate) fn open() {
+    if !app().shows_past() && app().slowed().is_some() {
+        app().command(Command::Skip);
+    }
     questions().close();
     learning().shows_gallery.set(false);
     app().signals.side_tab.set(SideTab::WhatIf);
