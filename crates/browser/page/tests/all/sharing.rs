@@ -392,6 +392,10 @@ fn the_strip_of_figure_8_has_the_five_stages_of_the_paper() {
     let (until_d, e) = all.split_once("(e) ").unwrap();
     let d = until_d.split_once("(d) ").unwrap().1;
     assert!(d.contains("Entry 2 of term 2 was overwritten in 3 of 5 logs."), "{all}");
+    assert!(
+        until_d.contains("is in 3 of 5 logs. It is from an earlier term, and not yet committed."),
+        "{all}"
+    );
     assert!(e.contains("says no to Node 5"), "{all}");
     assert!(e.contains("is in 3 of 5 logs. This older entry is committed."), "{all}");
 }

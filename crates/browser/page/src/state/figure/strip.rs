@@ -65,6 +65,7 @@ pub fn strip(frames: &[(Claim, Still)], detail: Detail, translate: Translate) ->
     }
     let notes = [
         Some("A row is the log of a node. An entry is filled if its node knows that it is committed."),
+        Some("A star marks a leader, and a band the node that acts."),
         (detail == Detail::Terms).then_some("Each entry shows its term, below its index."),
         frames.first().and_then(|(_, still)| still.label.as_deref()),
     ];
@@ -137,12 +138,20 @@ fn news(before: &Cluster, now: &Cluster) -> Vec<String> {
     let (count, all) = (copies(now, index, term), now.members_only().count());
     let mut sentences = vec![format!("Entry {index} of {term} is in {count} of {all} logs.")];
     let knows_commit = |node: &Node| node.last_committed() >= index && term_on(now, node.id, index) == Some(term);
+    let has_later_commit = now
+        .nodes()
+        .any(|node| term_on(now, node.id, node.last_committed()) > Some(term));
     if let Some((old, count)) = overwritten(before, now, index, term) {
         sentences.push(format!(
             "Entry {index} of {old} was overwritten in {count} of {all} logs."
         ));
     } else if term < now.term() && now.nodes().any(knows_commit) {
         sentences.push("This older entry is committed.".to_owned());
+        sentences.extend(
+            has_later_commit.then(|| "A later entry of the leader’s own term has reached a majority.".to_owned()),
+        );
+    } else if term < now.term() && 2 * count > all && now.leader().is_some_and(|leader| leader.term() > term) {
+        sentences.push("It is from an earlier term, and not yet committed.".to_owned());
     }
     sentences
 }

@@ -70,7 +70,14 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
             .as_ref()
             .and_then(|it| message_of(it, &app().shown_lanes()))
     };
-    let switch = move || questions.rules.read().first()?.switch.filter(|_| !app().shows_lesson());
+    let switch = move || {
+        questions
+            .rules
+            .read()
+            .iter()
+            .find_map(|it| it.switch)
+            .filter(|_| !app().shows_lesson())
+    };
     let content = view! {
         <p class="answer-refusal" role="status">{text(move |_| questions.refusal.get())}</p>
         {rules}

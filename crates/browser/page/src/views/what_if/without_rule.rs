@@ -5,6 +5,7 @@ use page_protocol::dare_without;
 use raft_core::Rule;
 use story::requests::Passage;
 use story::what_if::Change;
+use trace::rules::title;
 
 use super::side_by_side;
 use crate::control::app::app;
@@ -14,14 +15,15 @@ use crate::control::what_if::episodes::Episodes;
 use crate::views::common::widgets::act;
 use crate::views::share::episode_link;
 
-/// Returns the button that takes a rule away: in its dare if it has one, and else in a what-if of the shown episode.
+/// Returns the button that takes a rule away: in its dare if it has one, and else in a what-if of the shown episode. It names
+/// the rule, because a card can show several.
 pub(crate) fn button(rule: Rule) -> AnyView {
     if dare_without(rule).is_some() {
-        view! { <button data-do="take-rule" on:click=act(move || app().open_dare(rule))>"Take this rule away"</button> }
+        view! { <button data-do="take-rule" on:click=act(move || app().open_dare(rule))>{format!("Take away the rule “{}”", title(rule))}</button> }
             .into_any()
     } else {
         let play = act(move || browser::spawn(async move { app().report(play_without(rule).await) }));
-        view! { <button data-do="without-rule" aria-haspopup="dialog" on:click=play>"What if Raft lacked this rule?"</button> }.into_any()
+        view! { <button data-do="without-rule" aria-haspopup="dialog" on:click=play>{Change::Without(rule).question(&|rule| title(rule).to_owned())}</button> }.into_any()
     }
 }
 
