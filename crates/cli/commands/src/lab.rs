@@ -1,5 +1,7 @@
 //! `ftq lab`: runs the tests of a student's Raft lab, and judges each.
 
+mod answer;
+
 use std::collections::{HashMap, HashSet};
 use std::ffi::OsString;
 use std::fs;
@@ -17,24 +19,28 @@ use crate::open::Offer;
 use crate::progress::Line;
 use crate::signals::Signals;
 use crate::{files, out};
+use answer::{Answer, Outcome};
 
-const AFTER_HELP: &str = "Examples, in src/raft or src/raft1:
+const AFTER_HELP: &str = "Examples, in the folder src of your lab:
   ftq lab -- -run 3B                  judges each test of part 3B
   ftq lab --open -- -run Backup       then shows the run on the page
   ftq lab --rounds 50 -- -race -run 3C
                                       repeats until a test goes wrong
 
 The word before each test:
-  ok     it has passed, and its RPCs show no wrong step
-  WRONG  it has passed, but a node has broken a rule of Raft
-  FAIL   it is red
+  ok      it has passed, and its RPCs show no wrong step
+  WRONG   it has passed, but a node has broken a rule of Raft, or Go has found a data race
+  FAIL    it is red
+  UNSEEN  it has passed without any RPC, so nothing is judged
 
-The first wrong step follows, with its rule in figure 2 of the paper and your own RPC. One test then gets a full report. The node n0 is your peer 0.
+Below a test stand the words of Go, with your own lines for a panic or a race. The first wrong step follows, with its rule and your own RPC, and then the place at which progress stops. The node n0 is your peer 0. If a test hangs, Ctrl-C tells where.
+
+The lab of 2026 is tested with -race, as its Makefile does. -race=false is faster.
 
 Exit codes:
-  0  all tests are ok
-  1  a test is red, or a node has broken a rule or a guarantee
-  2  Go is missing, the lab is unknown or does not compile, or no test runs";
+  0  no test is WRONG or has failed
+  1  a test is WRONG or has failed
+  2  Go is missing, the lab is unknown or does not compile, or nothing is recorded";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP, mut_arg("json", |flag| flag.help("Prints one JSON object, with `tests`")))]
@@ -63,6 +69,8 @@ struct Tally {
     tests: Vec<Value>,
     /// The number of tests that have gone wrong, by their name.
     wrong: HashMap<String, u32>,
+    /// The number of tests that have passed without an RPC.
+    unseen: u64,
     warned: HashSet<String>,
     folder: Option<PathBuf>,
     shown: Option<Shown>,
@@ -70,12 +78,10 @@ struct Tally {
 
 /// The test that the report and the page show.
 struct Shown {
-    /// Whether it has a wrong step, and whether it is red.
-    rank: (bool, bool),
+    outcome: Outcome,
     name: String,
     path: PathBuf,
     run: Vec<u8>,
-    clues: Vec<String>,
 }
 
 impl Tally {
@@ -90,11 +96,10 @@ impl Tally {
         Ok(self.folder.insert(folder).join(name))
     }
 
-    /// Judges a test, saves its run, and prints its line.
+    /// Judges a test, saves its run, and prints its answer.
     fn add(&mut self, test: &LabTest, round: u32, args: &LabArgs) -> Result<(), String> {
-        let mistake = test.first_mistake()?;
-        let rank = (mistake.is_some(), test.failure.is_some());
-        let is_wrong = rank.0 || rank.1;
+        let answer = Answer::of(test)?;
+        let outcome = answer.outcome();
         let mut run = Vec::new();
         test.records
             .iter()
@@ -103,58 +108,35 @@ impl Tally {
         // With -count, a later run of a test must not replace one that has gone wrong.
         let number = self.wrong.get(&test.name).map(|count| format!("-{}", count + 1));
         let name = format!("{}{}.jsonl", test.name, number.unwrap_or_default());
-        let path = (is_wrong || args.out.is_some()).then(|| self.path(&name)).transpose()?;
+        let path = (outcome.goes_wrong() || args.out.is_some())
+            .then(|| self.path(&name))
+            .transpose()?;
         if let Some(path) = &path {
             files::write(path, &run)?;
         }
-        if is_wrong {
+        if outcome.goes_wrong() {
             *self.wrong.entry(test.name.clone()).or_default() += 1;
         }
-        let verdict = match rank {
-            (_, true) => "FAIL",
-            (true, false) => "WRONG",
-            (false, false) => "ok",
-        };
         if !args.output.json {
-            let round = if args.rounds > 1 {
-                format!(" (round {round})")
-            } else {
-                String::new()
-            };
-            let step = mistake.iter().flat_map(|it| {
-                [
-                    Some(it.text.clone()),
-                    Some(format!("rule: {}", it.rule)),
-                    it.message.clone(),
-                ]
-            });
-            let reasons = test.failure.iter().cloned().chain(step.flatten());
-            let text = reasons.fold(format!("{verdict:5}  {}{round}", test.name), |text, why| {
-                text + "\n       " + &why
-            });
-            out::print(&(printable(&text) + "\n"))?;
+            let round = (args.rounds > 1).then(|| format!(" (round {round})"));
+            out::print(&printable(&answer.text(&round.unwrap_or_default())))?;
         }
         for warning in test.warnings.iter().filter(|it| self.warned.insert((*it).clone())) {
             out::warn(&printable(&format!("{}: {warning}", test.name)));
         }
-        self.tests.push(json!({
-            "name": test.name,
-            "round": round,
-            "verdict": verdict.to_lowercase(),
-            "failure": test.failure,
-            "wrong_step": mistake.map(|it| json!({ "text": it.text, "rule": it.rule, "message": it.message })),
-            "clues": test.clues,
-            "warnings": test.warnings,
-            "file": path.as_ref().map(|path| path.display().to_string()),
-        }));
-        if self.wrong.is_empty() || self.shown.as_ref().is_none_or(|shown| shown.rank < rank) {
+        self.tests.push(answer.json(round, path.as_deref()));
+        self.unseen += u64::from(outcome == Outcome::Unseen);
+        if self
+            .shown
+            .as_ref()
+            .is_none_or(|shown| shown.outcome < outcome || (shown.outcome, outcome) == (Outcome::Ok, Outcome::Ok))
+        {
             let (path, name) = (path.unwrap_or_else(|| name.into()), test.name.clone());
             self.shown = Some(Shown {
-                rank,
+                outcome,
                 name,
                 path,
                 run,
-                clues: test.clues.clone(),
             });
         }
         Ok(())
@@ -166,12 +148,14 @@ impl Tally {
             name,
             path,
             run,
-            rank,
-            clues,
+            outcome,
         }) = self.shown
         else {
             return Ok(Exit::Clean);
         };
+        if outcome == Outcome::Unseen {
+            return Err("no RPC was recorded, so nothing is judged. The tests start no node, or Go has compiled them without the tap: look at `go env GOFLAGS`".to_owned());
+        }
         let mut saved = Files::default();
         saved
             .add(&path.file_name().unwrap_or_default().to_string_lossy(), run)
@@ -184,23 +168,19 @@ impl Tally {
         if output.json {
             out::print_json(json!({ "tests": self.tests }))?;
         } else if wrong == 0 {
+            let unseen = (self.unseen > 0).then(|| format!(" {} sent no RPC.", out::counted(self.unseen, "test")));
             out::print(&format!(
-                "\n{all} passed, and no RPC that was read shows a wrong step.\n"
+                "\n{all} passed, and no RPC that was read shows a wrong step.{}\n",
+                unseen.unwrap_or_default()
             ))?;
         } else {
+            let (run, log, name) = (
+                out::quoted(&path),
+                out::quoted(&path.with_file_name(LOG)),
+                printable(&name),
+            );
             out::print(&format!(
-                "\n{wrong} of {all} went wrong. This is {}:\n\n",
-                printable(&name)
-            ))?;
-            check::show_tested(&saved, None, &output.without_page(), page)?;
-            if !rank.0 {
-                let clue = |clue: &String| format!("  {}\n", clue.replace('\n', "\n      "));
-                let clues = printable(&clues.iter().map(clue).collect::<String>());
-                out::print(&format!("\nThe test is red, but no RPC proves a wrong step.\n{clues}"))?;
-            }
-            let (run, log) = (out::quoted(&path), out::quoted(&path.with_file_name(LOG)));
-            out::print(&format!(
-                "\nWatch this test:  ftq check {run} --open\nYour debug lines: {log}\n"
+                "\n{wrong} of {all} went wrong. Begin with {name}.\nWatch this test:  ftq check {run} --open\nYour debug lines: {log}\n"
             ))?;
         }
         output.show(exit, page, || Offer::Logs(saved.bundle(None)))
@@ -253,6 +233,7 @@ pub(crate) fn lab(args: &LabArgs, page: &[u8]) -> Result<Exit, String> {
     let Some(code) = signals.exit_code() else {
         return tally.show(&args.output, page);
     };
+    tally.shown.take_if(|shown| shown.outcome == Outcome::Unseen);
     Ok(match tally.show(&args.output.without_page(), page)? {
         Exit::Clean => Exit::Interrupted(code),
         exit => exit,

@@ -1,39 +1,84 @@
 //! Tests `ftq lab` with a small lab of our own, in the layouts of the course.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
 use tempfile::TempDir;
 use test_kit::process::{Run as _, command};
+use walkdir::WalkDir;
 
 use crate::command::{json_of, temporary};
 use crate::tools::ftq_command;
 
 const TESTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../own-raft/tester");
-const FILES: [&str; 5] = [
+/// The files of the lab in which all nodes share a process, and those that the one with daemons has instead of the last two.
+const FILES: [&str; 7] = [
     "go.mod",
-    "labrpc/labrpc.go",
     "raft/raft.go",
-    "raft/config.go",
     "raft/raft_test.go",
+    "raft/persister.go",
+    "raft/compare.go",
+    "raft/config.go",
+    "labrpc/labrpc.go",
+];
+const OF_DAEMONS: [&str; 6] = [
+    "daemons/labrpc/labrpc.go",
+    "daemons/main/raft1d.go",
+    "daemons/raft1/server.go",
+    "daemons/raft1/test.go",
+    "daemons/tester1/daemons.go",
+    "daemons/tester1/sockrpc/sockrpc.go",
 ];
 
 fn source(file: &str) -> String {
     fs::read_to_string(format!("{TESTER}/tests/small-lab/{file}")).unwrap()
 }
 
-/// Returns a folder with the lab below `src`, after these replacements in its paths and its code.
-fn lab_with(changes: &[(&str, &str)]) -> TempDir {
+fn lab_of(files: &[&str], changes: &[(&str, &str)]) -> TempDir {
     let folder = TempDir::with_prefix("a lab ").unwrap();
     let change = |text: String| changes.iter().fold(text, |text, (old, new)| text.replace(old, new));
-    for file in FILES {
+    for file in files {
         let path = folder.path().join(change(format!("src/{file}")));
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, change(source(file))).unwrap();
     }
     folder
+}
+
+/// Returns a folder with the lab below `src`, after these replacements in its paths and its code.
+fn lab_with(changes: &[(&str, &str)]) -> TempDir {
+    lab_of(&FILES, changes)
+}
+
+/// Returns the lab in the layout of 2026.
+fn lab_with_daemons() -> TempDir {
+    lab_of(
+        &[&FILES[..5], &OF_DAEMONS].concat(),
+        &[("src/daemons/", "src/"), ("src/raft/", "src/raft1/")],
+    )
+}
+
+/// Returns the path and the content of each file below `src`.
+fn files_of(lab: &TempDir) -> Vec<(PathBuf, Vec<u8>)> {
+    let all = WalkDir::new(lab.path().join("src")).sort_by_file_name().into_iter();
+    all.map(|entry| entry.unwrap().into_path())
+        .map(|path| (path.clone(), fs::read(path).unwrap_or_default()))
+        .collect()
+}
+
+#[track_caller]
+fn assert_says(result: &Value, expected: &[(&str, &str)]) {
+    for (place, words) in expected {
+        let text = result
+            .pointer(&format!("/tests/{place}"))
+            .map(|it| it.as_str().map_or(it.to_string(), str::to_owned));
+        assert!(
+            text.is_some_and(|text| text.contains(words)),
+            "{place} lacks {words:?}: {result:#}"
+        );
+    }
 }
 
 fn ftq_lab(folder: &Path, arguments: &[&str]) -> Command {
@@ -61,13 +106,17 @@ fn assert_refuses(ftq: &mut Command, words: &str) {
 fn a_correct_lab_is_recorded_and_not_accused_in_each_layout() {
     let newer = [("raft/config.go", "raft/server.go"), ("src/raft/", "src/raft1/")];
     let without_module = [("go.mod", "unused"), ("lab/labrpc", "../labrpc")];
-    for changes in [&[][..], &newer, &without_module] {
-        let lab = lab_with(changes);
+    for lab in [
+        lab_with(&[]),
+        lab_with(&newer),
+        lab_with(&without_module),
+        lab_with_daemons(),
+    ] {
         let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Correct"]).run());
         assert_eq!((code, verdicts(&result)), (0, vec!["ok"; 4]), "{result}");
         let run = fs::read_to_string(lab.path().join("runs/TestCorrect.jsonl")).unwrap();
         for kind in [
-            "start", "fault", "heal", "vote", "append", "commit", "apply", "snapshot",
+            "start", "fault", "heal", "vote", "append", "commit", "apply", "snapshot", "note",
         ] {
             assert!(run.contains(&format!(r#""kind":"{kind}""#)), "{kind}: {run}");
         }
@@ -77,40 +126,130 @@ fn a_correct_lab_is_recorded_and_not_accused_in_each_layout() {
 #[test]
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
-    let lab = lab_with(&[]);
-    let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Bug"]).run());
-    assert_eq!(
-        (code, verdicts(&result)),
-        (1, vec!["wrong", "fail", "wrong", "wrong", "fail"]),
-        "{result}"
-    );
-    for (place, words) in [
-        ("0/wrong_step/text", "n0 commits entry 2 without a majority"),
-        ("0/wrong_step/message", r#""LeaderCommit":2"#),
-        ("1/failure", "two commands at index 1"),
-        ("1/wrong_step/rule", "at least as up to date"),
-        ("1/wrong_step/message", r#"RequestVote {"Term":2,"Candidate":2,"#),
-        ("2/wrong_step/text", "n1 gives a second vote in term 1"),
-        ("3/wrong_step/text", "has not stored its term"),
-        ("4/failure", "index out of range"),
-        ("4/failure", "(raft.go:"),
-    ] {
-        let text = result.pointer(&format!("/tests/{place}")).and_then(Value::as_str);
-        assert!(text.is_some_and(|text| text.contains(words)), "{place}: {result}");
-    }
-    let (code, text) = ftq_lab(lab.path(), &["-run", "BugVote"]).code_and_text();
-    assert!(
-        code == 1 && text.contains("WRONG  TestBugVote") && text.contains("RequestVote {"),
-        "{text}"
-    );
-    for file in FILES {
+    for lab in [lab_with(&[]), lab_with_daemons()] {
+        let (before, folder) = (files_of(&lab), lab.path());
+        let (code, result) = json_of(&ftq_lab(folder, &["--json", "--", "-run", "Bug"]).run());
         assert_eq!(
-            fs::read_to_string(lab.path().join("src").join(file)).unwrap(),
-            source(file)
+            (code, verdicts(&result)),
+            (1, vec!["wrong", "fail", "wrong", "wrong", "fail"]),
+            "{result}"
+        );
+        assert_says(
+            &result,
+            &[
+                ("0/wrong_step/text", "n0 commits entry 2 without a majority"),
+                ("0/wrong_step/message", r#""LeaderCommit":2"#),
+                ("1/failure", "two commands at index 1"),
+                ("1/wrong_step/rule", "at least as up to date"),
+                ("1/wrong_step/message", r#"RequestVote {"Term":2,"Candidate":2,"#),
+                ("2/wrong_step/text", "n1 gives a second vote in term 1"),
+                ("3/wrong_step/text", "has not stored its term"),
+                ("4/failure", "index out of range"),
+                ("4/failure", "(raft.go:"),
+                ("4/go_reports/0/node", "n2"),
+                ("4/go_reports/0/evidence/0", "in termAt: func (r *Raft) termAt"),
+                ("4/go_reports/0/evidence/1", "in AppendEntries: if r.hears"),
+                ("4/go_reports/0/evidence", "PrevLogIndex"),
+            ],
+        );
+        let (code, text) = ftq_lab(folder, &["-run", "BugVote"]).code_and_text();
+        assert!(
+            code == 1 && text.contains("WRONG  TestBugVote") && text.contains("RequestVote {"),
+            "{text}"
+        );
+        assert!(text.lines().count() <= 25, "{text}");
+        assert!(files_of(&lab) == before);
+        assert_eq!(processes_in(folder), 0);
+    }
+}
+
+/// Returns the number of processes that work in a folder. Only Linux tells.
+fn processes_in(folder: &Path) -> usize {
+    let all = fs::read_dir("/proc").into_iter().flatten().flatten();
+    all.filter(|it| fs::read_link(it.path().join("cwd")).is_ok_and(|cwd| cwd.starts_with(folder)))
+        .count()
+}
+
+#[test]
+#[ignore = "needs Go: cargo xtask test --only tools"]
+fn what_a_node_tells_the_tester_is_judged_too() {
+    for lab in [lab_with(&[]), lab_with_daemons()] {
+        let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Slip|NoNode"]).run());
+        let expected = [
+            "wrong", "wrong", "fail", "wrong", "wrong", "fail", "fail", "ok", "unseen",
+        ];
+        assert_eq!((code, verdicts(&result)), (1, expected.to_vec()), "{result}");
+        assert_says(
+            &result,
+            &[
+                ("0/wrong_step/text", "applies index 1 twice"),
+                (
+                    "1/wrong_step/text",
+                    "n1 has accepted the entries up to 4, but then asks for votes with a log that ends at entry 1",
+                ),
+                ("2/stall/text", "n1 could win, but never asks"),
+                ("2/clues/0", "n1 rightly refuses"),
+                ("3/wrong_step/text", "returns index 1 for two commands"),
+                ("4/wrong_step/text", "n0 saves its state without its snapshot"),
+                ("4/wrong_step/message", "r.disk.Save(state.Bytes(), r.snapshot)"),
+                ("5/stall/text", "The log is not trimmed"),
+                ("6/stall/text", "n1 says that it leads term 1"),
+                ("7/tester_warnings/0", "warning: the term has changed"),
+            ],
+        );
+        let saved = lab.path().join("runs/TestSlipRefusals.jsonl");
+        let (_, checked) = json_of(&ftq_command(&["check", "--json"]).arg(saved).run());
+        assert_eq!(checked["runs"][0]["stall"]["text"], result["tests"][2]["stall"]["text"]);
+    }
+}
+
+#[test]
+#[ignore = "needs Go: cargo xtask test --only tools"]
+fn a_hang_and_a_race_show_the_students_lines() {
+    for lab in [lab_with(&[]), lab_with_daemons()] {
+        let (code, result) = json_of(
+            &ftq_lab(
+                lab.path(),
+                &["--json", "--", "-race", "-timeout", "10s", "-run", "Hang"],
+            )
+            .run(),
+        );
+        assert_eq!((code, verdicts(&result)), (1, vec!["fail"]), "{result}");
+        assert_says(
+            &result,
+            &[
+                ("0/stall/text", "n1 hangs: its RequestVote has not returned"),
+                ("0/stall/evidence", "in RequestVote: select {}"),
+            ],
+        );
+        assert_eq!(result["tests"][0]["warnings"], serde_json::json!([]));
+        assert_eq!(processes_in(lab.path()), 0);
+        let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-race", "-run", "Race"]).run());
+        assert_eq!(code, 1, "{result}");
+        assert_says(
+            &result,
+            &[
+                ("0/go_reports/0/text", "data race"),
+                ("0/go_reports/0/evidence/1", "in race: count++"),
+            ],
         );
     }
-    let count = |folder| fs::read_dir(lab.path().join(folder)).unwrap().count();
-    assert_eq!(["src", "src/labrpc", "src/raft"].map(count), [3, 1, 3]);
+}
+
+#[test]
+#[ignore = "needs Go: cargo xtask test --only tools"]
+fn a_run_that_records_nothing_is_never_ok() {
+    let lab = lab_with(&[]);
+    for flags in ["-json", "-cover"] {
+        let mut ftq = ftq_lab(lab.path(), &["--json", "--", "-run", "BugVote"]);
+        let (code, result) = json_of(&ftq.env("GOFLAGS", flags).run());
+        assert_eq!((code, verdicts(&result)), (1, vec!["wrong"]), "{flags}");
+    }
+    assert_refuses(
+        &mut ftq_lab(lab.path(), &["-cover", "-run", "BugVote"]),
+        "nothing would be recorded",
+    );
+    assert_refuses(&mut ftq_lab(lab.path(), &["-run", "NoNode"]), "no RPC was recorded");
 }
 
 #[test]
@@ -133,7 +272,7 @@ fn an_unknown_lab_and_a_missing_go_get_a_sentence() {
         (("DeleteServer", "Remove"), "labrpc.go has no func DeleteServer"),
         (
             ("raft/raft_test.go", "main/raft1d.go"),
-            "each node in a process of its own",
+            "labrpc.go has no call of callf",
         ),
         (("\n", "\r\n"), "Go is not installed"),
     ] {
@@ -146,9 +285,17 @@ fn an_unknown_lab_and_a_missing_go_get_a_sentence() {
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn our_go_code_is_formatted_and_vetted() {
     assert_eq!(command("gofmt").args(["-l", TESTER]).succeed(), "");
-    let lab = lab_with(&[("type reqMsg struct {", "type reqMsg struct { ftqID int")]);
-    fs::copy(format!("{TESTER}/src/lab/tap.go"), lab.path().join("src/labrpc/tap.go")).unwrap();
-    let mut vet = command("go");
-    vet.args(["vet", "./..."]).current_dir(lab.path().join("src"));
-    vet.env("GOCACHE", temporary("go-cache")).succeed();
+    let lab = lab_with(&[("type reqMsg struct {", "type reqMsg struct { ftqID int64")]);
+    for name in ["tap.go", "tap_node.go", "tap_values.go"] {
+        fs::copy(
+            format!("{TESTER}/src/lab/{name}"),
+            lab.path().join("src/labrpc").join(name),
+        )
+        .unwrap();
+    }
+    for lab in [lab, lab_with_daemons()] {
+        let mut vet = command("go");
+        vet.args(["vet", "./..."]).current_dir(lab.path().join("src"));
+        vet.env("GOCACHE", temporary("go-cache")).succeed();
+    }
 }

@@ -9,7 +9,7 @@ use crate::verdict::{Guarantee, Judgement, Verdict, WrongStep};
 /// The short answer about a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The first wrong step or violation, or the failure of a test, or else the state at the end of the lines.
+    /// The first wrong step or violation, or a stall, or the failure of a test, or else the state at the end of the lines.
     pub headline: String,
     /// The sentences after it.
     pub summary: String,
@@ -63,6 +63,13 @@ impl Answer {
                     "Before that, {node} may have broken the guarantee “{name}”: see below."
                 ))
             }));
+        } else if let Some(stall) = crate::check::stall(run) {
+            let at = run.clock.text(stall.finding.at_us);
+            sentences.extend(
+                [format!("Progress stops at {at}."), stall.text]
+                    .into_iter()
+                    .chain(failure),
+            );
         } else if let Some(suspected) = suspected.filter(|_| run.evidence.is_guessed) {
             sentences.extend(failure.into_iter().chain([verdict, suspected.text.clone()]));
         } else {

@@ -13,7 +13,7 @@ mod rules;
 use crate::event::{Event, Kind, Node};
 use crate::run::Run;
 use crate::state::NodeState;
-use crate::verdict::{Guarantee, Judgement, Observable, Verdict};
+use crate::verdict::{Guarantee, Judgement, Observable, Stall, Verdict};
 use elections::Elections;
 use findings::Findings;
 use logs::Logs;
@@ -69,6 +69,20 @@ pub fn judge(run: &Run) -> Vec<Judgement> {
         _ => judgement,
     };
     Observable::ALL.map(judge).map(doubt).into()
+}
+
+/// Returns where progress stops, if the tester of the run has said so.
+pub fn stall(run: &Run) -> Option<Stall> {
+    run.events
+        .iter()
+        .enumerate()
+        .find_map(|(position, event)| match &event.kind {
+            Kind::Stall(text) => Some(Stall {
+                text: text.to_string(),
+                finding: findings::finding(run, &[position]),
+            }),
+            _ => None,
+        })
 }
 
 fn check_events(run: &Run) -> Findings<'_> {

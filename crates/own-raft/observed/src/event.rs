@@ -133,6 +133,10 @@ pub enum Kind {
     Warning(Text),
     /// A tester reports a failure. It may have seen a guarantee break.
     Failure(Text, Option<Guarantee>),
+    /// A tester has seen a wrong step: what the node has done, and the rule that forbids it.
+    WrongStep(Text, Text),
+    /// A tester says where progress stops.
+    Stall(Text),
     /// Any other line that is worth a mark.
     Note(Text),
 }

@@ -27,7 +27,7 @@ mod verdict;
 
 pub use answer::{Answer, failures, violation};
 pub use builder::{Builder, EVENTS_MAX, NODES_MAX, TooLarge};
-pub use check::{judge, wrong_step};
+pub use check::{judge, stall, wrong_step};
 pub use clock::{Clock, duration};
 pub use ending::Statement;
 pub use event::{
@@ -38,4 +38,4 @@ pub use line::Line;
 pub use reigns::{Leaderless, NamedLeader, Reign, Warnings, named_leaders, reigns};
 pub use run::{Evidence, NodeName, Run};
 pub use state::{Cursor, NodeState};
-pub use verdict::{Finding, Guarantee, Judgement, Observable, Verdict, WrongStep};
+pub use verdict::{Finding, Guarantee, Judgement, Observable, Stall, Verdict, WrongStep};

@@ -86,9 +86,11 @@ record! {
     voters: usize,
     /// Words for people.
     text: String,
+    /// The rule that a wrong step breaks.
+    rule: String,
     /// Whether the writer has concluded this from messages.
     inferred: bool,
-    /// The program's own message behind this record.
+    /// The program's own message behind this record. A finding can have several, one a line.
     original: String,
 }
 
@@ -187,6 +189,10 @@ impl Reader {
             "heal" => Ok(Kind::Heal(record.text.as_ref().map(|text| builder.text(text)))),
             "warning" => Ok(Kind::Warning(text(builder))),
             "failure" => Ok(Kind::Failure(text(builder), None)),
+            "wrong_step" => {
+                (record.rule.as_ref().ok_or("rule")).map(|rule| Kind::WrongStep(text(builder), builder.text(rule)))
+            }
+            "stall" => Ok(Kind::Stall(text(builder))),
             "all_messages" => {
                 builder.run.evidence.all_messages_of = record.voters;
                 Ok(Kind::Note(text(builder)))

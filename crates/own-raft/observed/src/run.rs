@@ -115,6 +115,7 @@ impl Run {
             Kind::Receive(message) => format!("{} ← {}", message_name(message), self.name(message.peer)),
             Kind::Heal(_) => "a fault ends".to_owned(),
             Kind::Trouble(trouble, _) => self.trouble(*trouble),
+            Kind::WrongStep(text, _) | Kind::Stall(text) => text.to_string(),
             Kind::Fault(text) | Kind::Warning(text) | Kind::Failure(text, _) | Kind::Note(text) => format!("“{text}”"),
         }
     }

@@ -130,10 +130,19 @@ pub struct Judgement {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrongStep {
     /// The rule of figure 2 of the paper, in one sentence.
-    pub rule: &'static str,
+    pub rule: String,
     /// The sentences that say what the node did.
     pub text: String,
     /// Where it did that.
+    pub finding: Finding,
+}
+
+/// The place at which a run gets no further. It proves no bug.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Stall {
+    /// The sentences that say which step fails, and where to look.
+    pub text: String,
+    /// Where it fails.
     pub finding: Finding,
 }
 

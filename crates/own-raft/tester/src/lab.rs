@@ -1,15 +1,19 @@
 //! Runs the `go test` of the Raft lab of MIT 6.824 and 6.5840, and records each test as a run.
 //!
-//! `overlay` adds `tap.go` to copies of the lab's files. `output` follows what the tests print. `recording` turns the tap's lines into
-//! a transcript, which is translated like that of any other program.
+//! `overlay` adds the tap to copies of the lab's files. `output` follows what the tests print. `recording` turns the tap's lines into
+//! a transcript, which is translated like that of any other program. `findings` puts together what all of these tell.
 //!
 //! *Architecture Invariant:* nothing here writes to the lab's folders, and the tap concludes nothing.
 
-mod clues;
+mod contract;
+mod findings;
+mod go_reports;
+mod hooks;
 mod mistake;
 mod output;
 mod overlay;
 mod recording;
+mod stacks;
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -19,22 +23,23 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
-use observed::published::Record;
 use os::ProcessGroup;
 use tempfile::TempDir;
 
-use crate::fields::{Fields, Rpc};
-use crate::transcript::Item;
-use crate::translate::{translate, unread};
+use crate::fields::Fields;
+pub use findings::LabTest;
 pub use mistake::Mistake;
 use output::{Output, Printed};
 use overlay::Layout;
 use recording::Recording;
+use stacks::Sources;
 
 /// The pause between two looks at the output.
 const PAUSE: Duration = Duration::from_millis(20);
 /// A longer line of the output is read in parts.
 const LINE_BYTES_MAX: u64 = 1 << 20;
+/// The name of the tapped program of a node.
+const DAEMON: &str = "raft1d";
 /// The most bytes of the output in an error.
 const QUOTED_BYTES_MAX: u64 = 2_000;
 
@@ -43,23 +48,10 @@ const QUOTED_BYTES_MAX: u64 = 2_000;
 pub struct Lab {
     layout: Layout,
     scratch: TempDir,
+    /// The folder for the sockets of daemons. It is in `/tmp`, like those of the course, because their paths must be short.
+    _sockets: Option<TempDir>,
     overlay: PathBuf,
     fields: Fields,
-}
-
-/// A test that has ended. A test with several networks gives one of these for each.
-#[derive(Debug)]
-pub struct LabTest {
-    /// The name of its function.
-    pub name: String,
-    /// Why it is red, in the words of `go test`.
-    pub failure: Option<String>,
-    /// Facts about the end of a red test. Each is a sentence, with a line for each message that it quotes.
-    pub clues: Vec<String>,
-    /// The run.
-    pub records: Vec<Record>,
-    /// Sentences about what could not be recorded or read.
-    pub warnings: Vec<String>,
 }
 
 impl Lab {
@@ -70,10 +62,16 @@ impl Lab {
     pub fn find(folder: &Path, fields: Fields) -> Result<Lab, String> {
         let layout = Layout::find(folder)?;
         let scratch = TempDir::with_prefix("ftq-tap-").map_err(scratch_error)?;
-        let overlay = layout.write_overlay(scratch.path())?;
+        let sockets = layout
+            .daemon()
+            .map(|_| TempDir::with_prefix_in("ftq-", "/tmp"))
+            .transpose()
+            .map_err(scratch_error)?;
+        let overlay = layout.write_overlay(scratch.path(), sockets.as_ref().unwrap_or(&scratch).path())?;
         Ok(Lab {
             layout,
             scratch,
+            _sockets: sockets,
             overlay,
             fields,
         })
@@ -89,7 +87,11 @@ impl Lab {
     /// # Errors
     /// Go is missing, the lab does not compile, or no test runs.
     pub fn test(&self, arguments: &[OsString], goes_on: &mut dyn FnMut(Option<LabTest>) -> bool) -> Result<(), String> {
-        let mut go = self.start(arguments)?;
+        refuse_what_hides_the_tap(arguments)?;
+        if !self.build_daemon(arguments, goes_on)? {
+            return Ok(());
+        }
+        let mut go = self.start(self.test_command(arguments))?;
         let mut lines = BufReader::new(File::open(self.output()).map_err(scratch_error)?);
         let (mut output, mut line, mut status) = (Output::default(), Vec::new(), None);
         let (folder, mut has_tests) = (self.layout.raft.display().to_string(), false);
@@ -110,10 +112,20 @@ impl Lab {
                 status = exit.map(|exit| exit.success());
             }
             has_tests |= !ended.is_empty();
-            if !self.hand_out(&ended, goes_on)? || !goes_on(None) {
+            if !self.hand_out(&ended, goes_on)? {
                 return Ok(());
+            } else if !goes_on(None) {
+                // A person who ends a test that hangs wants to know where.
+                let running = Vec::from_iter(output.interrupt("you have interrupted the test"));
+                return self
+                    .hand_out(&running, &mut |test| {
+                        test.filter(|it| it.hangs).is_none_or(|it| goes_on(Some(it)))
+                    })
+                    .map(drop);
             }
         };
+        // Daemons outlive a tester that has died.
+        drop(go);
         let ended = output.finish(has_succeeded);
         if !has_tests && ended.is_empty() {
             return Err(self.why_no_test(has_succeeded));
@@ -121,21 +133,63 @@ impl Lab {
         self.hand_out(&ended, goes_on).map(drop)
     }
 
-    fn start(&self, arguments: &[OsString]) -> Result<ProcessGroup, String> {
-        if arguments.iter().any(|it| it == "-json" || it == "--json") {
-            return Err("ftq lab reads the plain output of go test. For JSON, put --json before the --".to_owned());
+    /// Returns the flag for the race detector, if each node is a process. The course's Makefile switches it on then.
+    fn race_flag<'a>(&self, arguments: &'a [OsString]) -> Option<&'a str> {
+        let mut given = arguments.iter().filter_map(|it| it.to_str());
+        let given =
+            given.rfind(|it| it.trim_start_matches('-').split('=').next() == Some("race") && it.starts_with('-'));
+        self.layout.daemon().map(|_| given.unwrap_or("-race"))
+    }
+
+    /// Builds the tapped program of a node, if the lab has one. Reports whether the tests are still wanted.
+    fn build_daemon(
+        &self,
+        arguments: &[OsString],
+        goes_on: &mut dyn FnMut(Option<LabTest>) -> bool,
+    ) -> Result<bool, String> {
+        let Some(source) = self.layout.daemon() else {
+            return Ok(true);
+        };
+        let mut command = Command::new("go");
+        command
+            .args(["build", "-overlay"])
+            .arg(&self.overlay)
+            .args(self.race_flag(arguments));
+        command.arg("-o").arg(self.scratch.path().join(DAEMON)).arg(source);
+        let mut go = self.start(command)?;
+        while goes_on(None) {
+            match go.leader.try_wait().map_err(|error| format!("go build: {error}"))? {
+                Some(exit) if exit.success() => return Ok(true),
+                Some(_) => return Err(self.why_no_test(false)),
+                None => thread::sleep(PAUSE),
+            }
         }
-        // A pipe would stall the nodes while a test is judged.
-        let output = File::create(self.output()).map_err(scratch_error)?;
+        Ok(false)
+    }
+
+    fn test_command(&self, arguments: &[OsString]) -> Command {
         let mut command = Command::new("go");
         // The vet of older versions cannot read an overlay. The tap follows one network at a time.
-        command.args(["test", "-v", "-vet=off", "-count=1", "-parallel=1", "-overlay"]);
-        command.arg(&self.overlay).args(arguments);
+        command.args(["test", "-v", "-vet=off", "-count=1", "-parallel=1"]);
+        // These override GOFLAGS.
+        command.args(["-json=false", "-cover=false", "-overlay"]);
+        command
+            .arg(&self.overlay)
+            .args(self.race_flag(arguments))
+            .args(arguments);
+        command
+    }
+
+    /// Starts Go in the student's folder, with its output in [`Lab::output`].
+    fn start(&self, mut command: Command) -> Result<ProcessGroup, String> {
+        // A pipe would stall the nodes while a test is judged.
+        let output = File::create(self.output()).map_err(scratch_error)?;
         // Go takes its folder from PWD, and the overlay has the paths without symbolic links.
         command.current_dir(&self.layout.raft).env("PWD", &self.layout.raft);
         command
             .envs(self.layout.environment())
-            .env("FTQUEUE_LAB_RECORDINGS", self.scratch.path());
+            .env("FTQUEUE_LAB_RECORDINGS", self.scratch.path())
+            .env("FTQUEUE_LAB_DAEMON", self.scratch.path().join(DAEMON));
         // A killed Go leaves its work folder behind.
         command.env("GOTMPDIR", self.scratch.path());
         command
@@ -177,8 +231,8 @@ impl Lab {
                         Recording::read(BufReader::new(File::open(&path).map_err(scratch_error)?), &self.fields);
                     fs::remove_file(path).map_err(scratch_error)?;
                 }
-                let failure = test.failure().filter(|_| position + 1 >= test.networks.len());
-                if !goes_on(Some(LabTest::new(&test.name, failure, &recording))) {
+                let (is_last, sources) = (position + 1 >= test.networks.len(), Sources(self.layout.raft.clone()));
+                if !goes_on(Some(LabTest::new(test, is_last, &recording, &sources))) {
                     return Ok(false);
                 }
             }
@@ -187,44 +241,20 @@ impl Lab {
     }
 }
 
-impl LabTest {
-    fn new(name: &str, failure: Option<String>, recording: &Recording) -> LabTest {
-        let transcript = &recording.transcript;
-        let mut records = translate(transcript, recording.lives.len());
-        records.extend(failure.as_ref().map(|why| Record {
-            text: Some(format!("{name}: {why}")),
-            ..Record::new(recording.now_us, "", "failure")
-        }));
-        let has_append = transcript
-            .iter()
-            .any(|(_, item)| matches!(item, Item::Sent(sent) if matches!(sent.rpc, Rpc::Append(_))));
-        let has_rpc = transcript.iter().any(|(_, item)| matches!(item, Item::Sent(_)));
-        let warnings = [
-            unread(transcript),
-            (!has_rpc).then(|| "no node has sent an RPC".to_owned()),
-            (has_rpc && !has_append).then(|| "no RPC has the fields of AppendEntries, so no leader and no log is judged. If they have other names, give these with --fields".to_owned()),
-            recording.is_cut.then(|| format!("the RPCs exceed what a recording keeps, so only the first {} s are judged", recording.now_us / 1_000_000)),
-        ];
-        LabTest {
-            name: name.to_owned(),
-            clues: if failure.is_some() {
-                clues::clues(recording)
-            } else {
-                Vec::new()
-            },
-            failure,
-            records,
-            warnings: warnings.into_iter().flatten().collect(),
+fn refuse_what_hides_the_tap(arguments: &[OsString]) -> Result<(), String> {
+    let flags = arguments
+        .iter()
+        .filter_map(|it| Some(it.to_str()?.strip_prefix('-')?.trim_start_matches('-')));
+    for flag in flags.filter(|flag| !flag.ends_with("=false")) {
+        if flag == "json" || flag.starts_with("json=") {
+            return Err("ftq lab reads the plain output of go test. For JSON, put --json before the --".to_owned());
+        } else if flag.starts_with("cover") {
+            return Err(format!(
+                "with -{flag}, Go compiles your files without the tap, so nothing would be recorded. Leave it out"
+            ));
         }
     }
-
-    /// Reads one text both as the lines of the tap and as the output of `go test`. Tests and the fuzzer call this.
-    pub fn of_lines(text: &str) -> LabTest {
-        let mut output = Output::default();
-        text.lines().for_each(|line| drop(output.add(line, "/")));
-        let failure = output.finish(false).last().and_then(Printed::failure);
-        LabTest::new("Test", failure, &Recording::read(text.as_bytes(), &Fields::default()))
-    }
+    Ok(())
 }
 
 fn scratch_error(error: io::Error) -> String {

@@ -21,6 +21,7 @@ mod script;
 mod session;
 #[cfg(test)]
 mod simulated;
+mod stall;
 mod stderr;
 mod transcript;
 mod translate;
@@ -31,6 +32,7 @@ pub use fields::Fields;
 pub use lab::{Lab, LabTest, Mistake};
 pub use options::{Fault, Options};
 pub use problem::Problem;
+pub use stall::Lead;
 pub use translate::of_lines;
 
 /// The result of a test.
@@ -61,7 +63,10 @@ impl Tested {
 pub fn test(options: &Options, goes_on: &mut dyn FnMut(&str) -> bool) -> Result<Tested, Problem> {
     let mut session = session::Session::start(options, goes_on)?;
     let problem = script::play(&mut session).err();
-    let (records, warnings) = (session.records(), session.warnings());
+    let (mut records, warnings) = (session.records(), session.warnings());
+    if let Some(Problem::NoProgress { .. } | Problem::Hangs(..)) = problem {
+        session.add_stall(&mut records);
+    }
     Ok(Tested {
         records,
         problem,

@@ -13,6 +13,7 @@ use crate::fields::Rpc;
 use crate::network::{Flight, Network};
 use crate::options::Options;
 use crate::problem::Problem;
+use crate::stall;
 use crate::stderr::LastWords;
 use crate::transcript::{Item, Sent, Transcript, name, node_named};
 use crate::translate::{translate, unread};
@@ -381,6 +382,20 @@ impl<'a> Session<'a> {
     /// Returns the run so far.
     pub(crate) fn records(&self) -> Vec<Record> {
         translate(&self.transcript, self.options.nodes)
+    }
+
+    /// Adds to the records where progress stops, unless a fault is in force or the messages are not those of Raft.
+    pub(crate) fn add_stall(&self, records: &mut Vec<Record>) {
+        let is_other =
+            |(_, item): &(u64, Item)| matches!(item, Item::Sent(sent) if matches!(sent.rpc, Rpc::Other { .. }));
+        let is_understood = self.leader.is_some() || !self.transcript.iter().any(is_other);
+        let last_change = records.iter().rfind(|it| it.kind == "fault" || it.kind == "heal");
+        if is_understood && last_change.is_none_or(|it| it.kind == "heal") {
+            let (nodes, end_us) = (self.options.nodes, self.now_us());
+            if let Some(lead) = stall::at_end(&self.transcript, nodes, &Vec::from_iter(0..nodes), end_us) {
+                lead.add_to(records, "stall", end_us);
+            }
+        }
     }
 
     pub(crate) fn warnings(&self) -> Vec<String> {

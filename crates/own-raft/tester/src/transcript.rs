@@ -1,5 +1,7 @@
 //! Everything that a test sees, in the order in which it happens.
 
+use std::fmt;
+
 use observed::published::Record;
 use serde_json::{Map, Value};
 
@@ -77,6 +79,8 @@ pub(crate) enum Item {
     /// This node has crashed. It keeps what it has stored.
     Crashed(usize),
     Applied(Box<Applied>),
+    /// What this node tells the tester of a lab.
+    Said(usize, Box<Word>),
     /// A call, a fault or a line of a node's log.
     Record(Box<Record>),
 }
@@ -89,7 +93,52 @@ pub(crate) struct Applied {
     /// `None` for a snapshot.
     pub(crate) command: Option<Value>,
     pub(crate) snapshot_term: Option<u64>,
+    /// Whether it is a snapshot without a byte.
+    pub(crate) is_empty: bool,
     pub(crate) original: String,
+}
+
+/// A node's own word about itself.
+#[derive(Clone, Debug)]
+pub(crate) enum Word {
+    /// The result of `GetState`.
+    State { term: i64, leads: bool },
+    /// The command of `Start`, and its result.
+    Start {
+        command: Value,
+        index: i64,
+        term: i64,
+        leads: bool,
+    },
+    /// `Snapshot` has returned for this index.
+    Snapshot(u64),
+    /// It saves so many bytes, at a place in its code. Without a size, the saved snapshot stays.
+    Saved {
+        state: u64,
+        snapshot: Option<u64>,
+        place: String,
+    },
+}
+
+impl fmt::Display for Word {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Word::State { term, leads } => write!(f, "GetState() = {term}, {leads}"),
+            Word::Start {
+                command,
+                index,
+                term,
+                leads,
+            } => write!(f, "Start({command}) = {index}, {term}, {leads}"),
+            Word::Snapshot(index) => write!(f, "Snapshot({index})"),
+            Word::Saved {
+                state,
+                snapshot: Some(snapshot),
+                ..
+            } => write!(f, "Save({state} bytes, {snapshot} bytes)"),
+            Word::Saved { state, .. } => write!(f, "SaveRaftState({state} bytes)"),
+        }
+    }
 }
 
 /// The items with their times, in microseconds since the start.

@@ -17,8 +17,9 @@ use observed::{MessageKind, Position, Role};
 use serde_json::Value;
 
 use crate::fields::{Append, Fields, Rpc};
-use crate::transcript::{Item, Sent, Transcript, name, node_named};
-use numbering::Numbering;
+use crate::transcript::{Item, Sent, Transcript, Word, name, node_named};
+pub(crate) use applies::have_log_indexes;
+pub(crate) use numbering::Numbering;
 use requests::{Request, Unanswered};
 pub(crate) use unread::unread;
 
@@ -40,6 +41,8 @@ struct Known {
     /// The highest term in which it has voted or accepted entries, and the same at its latest crash.
     promised: u64,
     stored: Option<u64>,
+    /// The size of the snapshot that it has saved.
+    snapshot_bytes: u64,
 }
 
 struct Translation<'a> {
@@ -83,6 +86,7 @@ pub(crate) fn translate(transcript: &Transcript, nodes: usize) -> Vec<Record> {
             Item::Sent(sent) => it.send(position, sent),
             Item::Delivered(position) => it.deliver(*position),
             Item::Applied(applied) => it.apply(applied),
+            Item::Said(node, word) => it.note(*node, word),
             Item::Crashed(node) => it.crash(*node),
             Item::Killed(node) => {
                 it.nodes[*node] = Known::default();
@@ -130,6 +134,22 @@ impl<'a> Translation<'a> {
         let record = self.records.push_mut(Record::new(self.now_us, &name(node), kind));
         (record.inferred, record.original) = (Some(true), self.original.clone());
         fill(record);
+    }
+
+    /// Marks a command that a leader takes, a snapshot, and a save that changes the snapshot. All saves would cover the timeline.
+    fn note(&mut self, node: usize, word: &Word) {
+        let is_news = match word {
+            Word::Start { leads, .. } => *leads,
+            Word::Snapshot(_) => true,
+            Word::Saved {
+                snapshot: Some(bytes), ..
+            } => std::mem::replace(&mut self.nodes[node].snapshot_bytes, *bytes) != *bytes,
+            Word::Saved { .. } | Word::State { .. } => false,
+        };
+        self.records.extend(is_news.then(|| Record {
+            text: Some(word.to_string()),
+            ..Record::new(self.now_us, &name(node), "note")
+        }));
     }
 
     fn crash(&mut self, node: usize) {
@@ -227,9 +247,14 @@ impl<'a> Translation<'a> {
         // What a leader has sent does not tell where its log ends, so only a follower's log is compared.
         let is_confirmed = known.role == Some(Role::Follower) && known.has.is_some_and(|(has, _)| has == last);
         self.counts_alike |= is_confirmed && last.term > 0;
+        // A node's own word outranks a concluded log. If it has lost entries, that is its mistake, and not the votes that follow from it.
+        if let Some((has, _)) = known.has.as_mut().filter(|_| known.heard < term) {
+            *has = last.min(*has);
+        }
         self.set_role(node, term, Role::Candidate);
         self.conclude(node, "vote", |record| {
-            (record.candidate, record.term) = (Some(name(node).into()), Some(term))
+            (record.candidate, record.term) = (Some(name(node).into()), Some(term));
+            (record.log, record.candidate_log) = (Some(last), Some(last));
         });
     }
 

@@ -1,4 +1,7 @@
-//! Tests recordings of a lab with orders of events that only a race produces.
+//! Tests recordings of a lab with orders of events that only a race produces, and with each kind of stall.
+
+#[path = "lab/stalls.rs"]
+mod stalls;
 
 use tester::LabTest;
 
@@ -21,7 +24,7 @@ fn recorded(lines: &[(u8, &str, &str)]) -> LabTest {
 fn a_killed_instance_that_still_applies_is_a_clue() {
     let apply = r#""body":{"CommandValid":true,"CommandIndex":5,"Command":7}"#;
     let test = recorded(&[(9, "start", r#""node":1"#), (1, "apply", apply)]);
-    assert!(test.clues[0].starts_with("A killed instance of n1"));
+    assert!(test.stall.unwrap().text.starts_with("A killed instance of n1"));
 }
 
 #[test]
@@ -117,38 +120,6 @@ fn an_append_that_arrives_from_a_crashed_node_counts_for_its_receiver() {
             .count(),
         1
     );
-}
-
-#[test]
-fn a_red_test_tells_where_it_was_stuck() {
-    let (refused, stuck) = (append(1, 1, (0, 0), 1), append(2, 1, (0, 0), 1));
-    let mut lines = [
-        (0, "call", &*refused),
-        (1, "handle", NOTHING),
-        (1, "reply", r#""body":{"Term":1,"Success":false}"#),
-    ]
-    .repeat(9);
-    let apply = (
-        0,
-        "apply",
-        r#""body":{"CommandValid":true,"CommandIndex":1,"Command":7}"#,
-    );
-    lines.extend([
-        (0, "call", &*stuck),
-        (2, "handle", NOTHING),
-        apply,
-        apply,
-        (0, "end", r#""us":3000000"#),
-    ]);
-    let clues = recorded(&lines).clues.join("\n");
-    for words in [
-        "index 1 right after index 1",
-        "n1 has refused its last 9",
-        "n2 has not returned for 3.0 s",
-        "n0 up to 1, n1 nothing",
-    ] {
-        assert!(clues.contains(words), "{words}: {clues}");
-    }
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod answers;
 mod dom;
 mod frame;
 mod patterns;
+mod quotes;
 mod timeline;
 
 use std::cell::RefCell;

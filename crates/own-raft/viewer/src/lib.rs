@@ -8,6 +8,7 @@
 //! *Architecture Invariant:* what the files do not show has no row, column or mark.
 
 mod link;
+pub mod message_card;
 mod panel;
 mod picture;
 pub mod protocol;

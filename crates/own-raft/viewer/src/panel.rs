@@ -78,15 +78,17 @@ fn entry_in(verdict: &str) -> Option<u64> {
 }
 
 impl Panel {
-    /// Shows the first violation or wrong step, or else the first suspicion. Without these, it shows the whole run, with the playhead at
+    /// Shows the first violation or wrong step, or else the first suspicion or stall. Without these, it shows the whole run, with the playhead at
     /// a failure, or at the end of the last leader, or at its election.
     pub(crate) fn new(run: Run, judgements: &[Judgement], width: f64) -> Panel {
         let (wrong_step, reigns) = (observed::wrong_step(&run), observed::reigns(&run));
+        let stall = observed::stall(&run);
         let judged = judgements
             .iter()
             .filter_map(|it| Some((it.verdict == Verdict::Broken, it.finding.as_ref()?, &it.text)));
         let mut found: Vec<_> = judged
             .chain(wrong_step.iter().map(|it| (true, &it.finding, &it.text)))
+            .chain(stall.iter().map(|it| (false, &it.finding, &it.text)))
             .collect();
         found.sort_by_key(|(is_proven, finding, _)| (!is_proven, finding.at_us));
         let proven = found.iter().filter(|(is_proven, ..)| *is_proven);

@@ -125,7 +125,7 @@ impl Scene<'_> {
         self.draw_ruler(&mut sheet, y);
         let failures = (first..)
             .zip(events)
-            .filter(|(_, event)| matches!(event.kind, Kind::Failure(..)));
+            .filter(|(_, event)| matches!(event.kind, Kind::Failure(..) | Kind::Stall(_)));
         let failures = failures.map(|(position, event)| (event.at_us, Some(Target::Event(position))));
         for (at_us, target) in failures.chain(self.broken.iter().map(|finding| (finding.at_us, None))) {
             if let Some((x, _)) = self

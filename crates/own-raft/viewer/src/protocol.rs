@@ -104,6 +104,8 @@ pub struct Report {
     pub details: Vec<Item>,
     /// The first step that no correct Raft takes.
     pub wrong_step: Option<ShownStep>,
+    /// Where progress stops. It has no rule.
+    pub stall: Option<ShownStep>,
     /// The latest leaders.
     pub leaders: Vec<Leader>,
     /// Sentences about leaders that are left out.
@@ -277,6 +279,8 @@ pub struct Lines {
     pub selected: Option<Line>,
     /// The number of the first line, and of the file's last.
     pub numbers: (u32, u32),
+    /// The program's own messages behind the selected line, one a line.
+    pub original: String,
     /// The lines.
     pub texts: Vec<String>,
 }

@@ -9,6 +9,8 @@ use crate::protocol::{Item, Judged, Leader, Place, Report, Rule, ShownStep, Sour
 const LEADERS_MAX: usize = 200;
 const WARNINGS_MAX: usize = 12;
 const ITEMS_MAX: usize = 10;
+/// The most letters of a quoted line. A request with its reply needs so many.
+const QUOTE_MAX: usize = 700;
 
 /// Fills in what a report says about the run itself.
 pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], files: &Files, report: &mut Report) {
@@ -70,7 +72,15 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
     report.failures = failures.collect();
 
     let evidence = |finding: &Finding| {
-        let quoted = |line| String::from_iter(files.quote(line).unwrap_or_default().trim().chars().take(300));
+        let quoted = |line| {
+            let all = files.quote(line).unwrap_or_default();
+            Vec::from_iter(
+                all.trim()
+                    .lines()
+                    .map(|text| String::from_iter(text.chars().take(QUOTE_MAX))),
+            )
+            .join("\n")
+        };
         Vec::from_iter(
             finding
                 .lines
@@ -90,7 +100,12 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
     report.wrong_step = wrong_step.map(|step| ShownStep {
         lines: evidence(&step.finding),
         text: step.text,
-        rule: step.rule.to_owned(),
+        rule: step.rule,
+    });
+    report.stall = observed::stall(run).map(|stall| ShownStep {
+        lines: evidence(&stall.finding),
+        text: stall.text,
+        rule: String::new(),
     });
 
     let mut judgements: Vec<&Judgement> = judgements.iter().collect();

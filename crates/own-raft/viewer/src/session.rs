@@ -250,6 +250,9 @@ impl Session {
             name: file.name.clone(),
             middle,
             selected: self.selected_line(),
+            original: (self.selected_line())
+                .and_then(|line| self.files.quote(line).filter(|it| Some(&**it) != self.files.line(line)))
+                .unwrap_or_default(),
             numbers: (first, file.lines()),
             texts: texts.map(shortened).collect(),
         })

@@ -263,3 +263,33 @@ fn the_view_opens_at_the_evidence_with_the_entry_of_the_verdict() {
         first.frame.picture
     );
 }
+
+#[test]
+fn a_stall_is_the_headline_and_the_view_begins_at_its_messages() {
+    let asked = r#"RequestVote {"Term":4,"Own":[1,…3 more…,"a…]} → reply {"Term":4,"VoteGranted":false}"#;
+    let records = [
+        serde_json::json!({ "version": 1, "node": "n1", "kind": "start", "time": 0 }),
+        serde_json::json!({ "version": 1, "node": "n1", "kind": "stall", "time": 2, "text": "It never asks.", "original": format!("{asked}\nraft.go:7 in ticker: select {{}}") }),
+        serde_json::json!({ "version": 1, "node": "", "kind": "failure", "time": 9, "text": "no leader" }),
+    ];
+    let mut files = Files::default();
+    files
+        .add("red.jsonl", records.map(|it| it.to_string()).join("\n").into_bytes())
+        .unwrap();
+    let shown = Shown::of(&mut Session::open(files, None, |_| ()).unwrap());
+    assert!(
+        shown.report.headline.starts_with("Progress stops at"),
+        "{:?}",
+        shown.report
+    );
+    assert_eq!(shown.report.stall.unwrap().text, "It never asks.");
+    let cards = Vec::from_iter(shown.lines.unwrap().original.lines().map(viewer::message_card::cards));
+    let names =
+        |card: &viewer::message_card::MessageCard| Vec::from_iter(card.fields.iter().map(|(name, ..)| name.clone()));
+    assert_eq!(
+        Vec::from_iter(cards[0].iter().map(names)),
+        [["Term", "Own"], ["Term", "VoteGranted"]]
+    );
+    assert_eq!(cards[0][1].fields[1].2, "whether the candidate has this vote");
+    assert_eq!(cards[1], []);
+}

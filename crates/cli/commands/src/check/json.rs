@@ -1,6 +1,6 @@
 //! Writes what is known about runs as JSON.
 
-use observed::{Line, Observable, Verdict};
+use observed::{Line, Observable, Stall, Verdict};
 use readers::Files;
 use serde_json::{Value, json};
 
@@ -89,12 +89,22 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
                 "lines": Vec::from_iter(step.finding.lines.iter().filter_map(|it| line(*it))),
             })
         });
+        let stall = judged.stall.as_ref().map(|Stall { text, finding }| {
+            json!({
+                "text": text,
+                "node": finding.node,
+                "at": run.clock.text(finding.at_us),
+                "at_us": finding.at_us,
+                "lines": Vec::from_iter(finding.lines.iter().filter_map(|it| line(*it))),
+            })
+        });
         json!({
             "title": run.title,
             "headline": judged.answer.headline,
             "summary": judged.answer.summary,
             "details": details.collect::<Vec<_>>(),
             "wrong_step": wrong_step,
+            "stall": stall,
             "format": run.format,
             "verdict": judged.worst(),
             "guessed": run.evidence.is_guessed,

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use observed::{Answer, Event, Finding, Judgement, Line, Observable, Reign, Run, Verdict, WrongStep};
+use observed::{Answer, Event, Finding, Judgement, Line, Observable, Reign, Run, Stall, Verdict, WrongStep};
 use readers::Files;
 use recorder::AnyRun;
 use trace::ReportedViolation;
@@ -22,6 +22,7 @@ pub(super) struct Judged<'a> {
     pub(super) run: Cow<'a, Run>,
     pub(super) answer: Answer,
     pub(super) wrong_step: Option<WrongStep>,
+    pub(super) stall: Option<Stall>,
     pub(super) reigns: Vec<Reign>,
     pub(super) judgements: Vec<Judgement>,
     /// The violation of a guarantee that only our own checkers know.
@@ -42,6 +43,7 @@ impl<'a> Judged<'a> {
             source,
             answer,
             wrong_step,
+            stall: observed::stall(&run),
             reigns,
             run,
             judgements,
@@ -109,7 +111,7 @@ fn describe(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) {
     };
     lines.push(title + &answer.headline);
     // The faults below have the same sentences.
-    let is_repeated = judged.worst() == Verdict::Broken || judged.wrong_step.is_some();
+    let is_repeated = judged.worst() == Verdict::Broken || judged.wrong_step.is_some() || judged.stall.is_some();
     lines.extend(Some(answer.summary.clone()).filter(|it| !it.is_empty() && !is_repeated));
     describe_faults(judged, files, lines);
     lines.extend((!answer.details.is_empty()).then(|| "\nAt the end of the lines:".to_owned()));
@@ -223,21 +225,17 @@ fn describe_faults(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) 
         ));
         lines.extend(sentences.iter().map(|sentence| format!("  {sentence}")));
         for line in finding.iter().flat_map(|it| &it.lines) {
-            let text: String = files
-                .quote(*line)
-                .unwrap_or_default()
-                .trim()
-                .chars()
-                .take(QUOTE_MAX)
-                .collect();
-            lines.extend(place(files, *line).map(|place| format!("  {place}: {text}")));
+            for text in files.quote(*line).unwrap_or_default().trim().split('\n') {
+                let text = String::from_iter(text.chars().take(QUOTE_MAX));
+                lines.extend(place(files, *line).map(|place| format!("  {place}: {text}")));
+            }
         }
     };
     let is_verdict = |step: &WrongStep| judged.judgements.iter().any(|it| it.text == step.text);
     if let Some(step) = judged.wrong_step.as_ref().filter(|step| !is_verdict(step)) {
         add(
             "The first wrong step".to_owned(),
-            &[&step.text, step.rule],
+            &[&step.text, &step.rule],
             Some(&step.finding),
         );
     }
@@ -258,12 +256,15 @@ fn describe_faults(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) 
             .wrong_step
             .iter()
             .filter(|step| step.text == it.text)
-            .map(|step| step.rule);
+            .map(|step| &*step.rule);
         add(
             format!("{verdict}: {}", it.guarantee.name()),
             &Vec::from_iter([&*it.text].into_iter().chain(rule)),
             it.finding.as_ref(),
         );
+    }
+    if let Some(stall) = &judged.stall {
+        add("Where progress stops".to_owned(), &[&stall.text], Some(&stall.finding));
     }
     for (number, event) in judged.failures().take(LEADERS_MAX).enumerate() {
         lines.extend((number == 0).then(|| "\nThe tester reports:".to_owned()));

@@ -56,7 +56,7 @@ impl Elections {
     fn check_vote(&mut self, step: &Step<'_>, vote: &Vote, findings: &mut Findings<'_>) {
         let run = findings.run;
         let (voter, candidate, term) = (run.name(vote.voter), run.name(vote.candidate), vote.term);
-        if let Some([own, theirs]) = vote.logs {
+        if let Some([own, theirs]) = vote.logs.filter(|_| vote.voter != vote.candidate) {
             findings.add_check(Guarantee::NoVoteForAWorseLog);
             if theirs < own {
                 findings.accuse(Guarantee::NoVoteForAWorseLog, None, &[step.position], || {

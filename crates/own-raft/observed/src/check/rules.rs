@@ -35,21 +35,26 @@ pub fn wrong_step(run: &Run) -> Option<WrongStep> {
             }
             first += events.len() + 1;
         }
-        steps.extend(forgotten_term(run));
+        steps.extend(reported_step(run));
     }
     steps.extend(super::check_events(run).into_found().filter_map(as_step));
     steps.into_iter().min_by_key(|step| step.finding.at_us)
 }
 
-/// Returns the first failure that is concluded from a node's messages. Each of these shows that the node has lost its term.
-fn forgotten_term(run: &Run) -> Option<WrongStep> {
+/// Returns the first wrong step that the tester reports. A failure that is concluded from a node's messages shows that it has lost its term.
+fn reported_step(run: &Run) -> Option<WrongStep> {
     run.events
         .iter()
         .enumerate()
         .find_map(|(position, event)| match &event.kind {
             Kind::Failure(text, _) if event.is_inferred => Some(WrongStep {
-                rule: "A node never returns to an earlier term, not even after a restart.",
+                rule: "A node never returns to an earlier term, not even after a restart.".to_owned(),
                 text: format!("{} {text}.", run.name(event.node?)),
+                finding: finding(run, &[position]),
+            }),
+            Kind::WrongStep(text, rule) => Some(WrongStep {
+                rule: rule.to_string(),
+                text: text.to_string(),
                 finding: finding(run, &[position]),
             }),
             _ => None,
@@ -76,7 +81,7 @@ fn as_step(judgement: Judgement) -> Option<WrongStep> {
     };
     let finding = judgement.finding.filter(|_| judgement.verdict == Verdict::Broken)?;
     Some(WrongStep {
-        rule,
+        rule: rule.to_owned(),
         text: judgement.text,
         finding,
     })
@@ -148,7 +153,7 @@ impl<'a> History<'a> {
     /// Returns a wrong step. The first position is that of the step, and the others are evidence.
     fn accuse(&self, rule: &'static str, positions: &[usize], text: String) -> WrongStep {
         WrongStep {
-            rule,
+            rule: rule.to_owned(),
             text,
             finding: finding(self.run, positions),
         }

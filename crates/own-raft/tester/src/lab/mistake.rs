@@ -11,8 +11,10 @@ pub struct Mistake {
     /// What a node has done.
     pub text: String,
     /// The rule or the guarantee, in one sentence.
-    pub rule: &'static str,
-    /// The student's own message that shows it.
+    pub rule: String,
+    /// The microseconds since the start of the test.
+    pub at_us: i64,
+    /// The student's own messages or lines that show it, one a line.
     pub message: Option<String>,
 }
 
@@ -27,18 +29,31 @@ impl LabTest {
             reader.add_own(record);
         }
         let run = reader.finish().map_err(|why| why.to_string())?;
-        let position = |finding: Finding| finding.lines.first().map_or(0, |line| line.number as usize - 1);
-        let step = observed::wrong_step(&run).map(|it| (position(it.finding), it.text, it.rule));
+        let position = |finding: &Finding| finding.lines.first().map_or(0, |line| line.number as usize - 1);
+        let step = observed::wrong_step(&run).map(|it| (it.finding, it.text, it.rule));
         let broken = observed::judge(&run)
             .into_iter()
             .filter(|it| it.verdict == Verdict::Broken);
         let broken =
-            broken.filter_map(|it| Some((position(it.finding?), it.text, Observable::of(it.guarantee)?.statement)));
-        let first = step.into_iter().chain(broken).min_by_key(|(position, ..)| *position);
-        Ok(first.map(|(position, text, rule)| Mistake {
-            text,
-            rule,
-            message: self.records[position].original.clone(),
+            broken.filter_map(|it| Some((it.finding?, it.text, Observable::of(it.guarantee)?.statement.to_owned())));
+        let first = step
+            .into_iter()
+            .chain(broken)
+            .min_by_key(|(finding, ..)| position(finding));
+        Ok(first.map(|(finding, text, rule)| {
+            let mut messages = Vec::from_iter(
+                finding
+                    .lines
+                    .iter()
+                    .filter_map(|line| self.records.get(line.number as usize - 1)?.original.as_deref()),
+            );
+            messages.dedup();
+            Mistake {
+                text,
+                rule,
+                at_us: finding.at_us,
+                message: Some(messages.join("\n")).filter(|it| !it.is_empty()),
+            }
         }))
     }
 }

@@ -1,7 +1,6 @@
 //! Follows the output of `go test -v`: which test runs, which networks it makes, and why it fails.
 
-/// The most characters of a line in a reason.
-const REASON_MAX: usize = 300;
+use super::go_reports::{GoReports, shortened};
 
 /// A test, as far as the output has shown it.
 #[derive(Debug, Default)]
@@ -9,6 +8,7 @@ pub(super) struct Printed {
     pub(super) name: String,
     /// The numbers of its recordings.
     pub(super) networks: Vec<u64>,
+    pub(super) reports: GoReports,
     has_passed: Option<bool>,
     /// The first line that ends a test or its process, and whether the line of code is still to come.
     fatal: Option<(String, bool)>,
@@ -22,13 +22,15 @@ impl Printed {
     pub(super) fn failure(&self) -> Option<String> {
         let fatal = self.fatal.as_ref().map(|(line, _)| line);
         let reason = match self.has_passed {
-            Some(true) => return None,
+            // A daemon can panic without the tester's notice.
+            Some(true) => Some(fatal.filter(|it| it.starts_with("panic") || it.starts_with("fatal error"))?),
             Some(false) => self
                 .logged
                 .as_ref()
                 .filter(|_| fatal.is_none_or(|it| !it.starts_with("panic")))
                 .or(fatal),
-            None => fatal,
+            // The tester of daemons can fail, and then exit while it tidies up.
+            None => fatal.or(self.logged.as_ref()),
         };
         Some(
             reason
@@ -39,13 +41,13 @@ impl Printed {
     }
 
     fn add(&mut self, line: &str, folder: &str) {
-        let short = |text: &str| text.trim().chars().take(REASON_MAX).collect::<String>();
+        self.reports.add(line);
         let is_fatal = ["panic: ", "fatal error: ", "Fatal: "]
             .iter()
             .any(|start| line.starts_with(start));
         if let Some(start) = is_fatal.then_some(0).or_else(|| line.find("apply error: ")) {
             self.fatal
-                .get_or_insert_with(|| (short(&line[start..]), is_fatal && !line.contains("test timed out")));
+                .get_or_insert_with(|| (shortened(&line[start..]), is_fatal && !line.contains("test timed out")));
         } else if let Some((fatal, lacks_place @ true)) = &mut self.fatal
             && let Some(place) = line
                 .trim_start()
@@ -53,15 +55,15 @@ impl Printed {
                 .and_then(|it| it.split(' ').next())
             && (place.contains("_test.go") || !fatal.starts_with("Fatal"))
         {
-            (*fatal, *lacks_place) = (format!("{fatal} ({})", short(place.trim_start_matches('/'))), false);
+            (*fatal, *lacks_place) = (format!("{fatal} ({})", shortened(place.trim_start_matches('/'))), false);
         } else if let Some((place, _)) = line
             .strip_prefix("    ")
             .and_then(|it| it.trim_start().split_once(": "))
             && place.contains(".go:")
         {
-            self.logged = Some(short(line));
+            self.logged = Some(shortened(line));
         } else if !line.trim().is_empty() && !["FAIL", "exit status "].iter().any(|start| line.starts_with(start)) {
-            self.latest = Some(short(line));
+            self.latest = Some(shortened(line));
         }
     }
 }
@@ -108,6 +110,13 @@ impl Output {
             }
         }
         Vec::new()
+    }
+
+    /// Returns the test that runs, as if it had failed for this reason.
+    pub(super) fn interrupt(mut self, why: &str) -> Option<Printed> {
+        let mut test = self.open.pop().filter(|test| test.has_passed.is_none())?;
+        test.fatal.get_or_insert((why.to_owned(), false));
+        Some(test)
     }
 
     /// Returns the remaining tests, after `go test` has ended.

@@ -1,42 +1,23 @@
-//! Finds the files of a lab, and makes copies with calls to the tap for `go test -overlay`. Each line keeps its number.
+//! Finds the files of a lab, and makes copies with calls to the tap for `go test -overlay`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use regex::bytes::Regex;
 use serde_json::{Map, json};
 
-const TAP: &str = include_str!("tap.go");
-const KNOWN: &str = "ftq lab knows the Raft lab of MIT 6.824 and 6.5840 from 2020 to 2025";
+use super::hooks::{self, Hook};
 
-/// A place in the code: its name for people, its expression, and its replacement.
-type Hook = (&'static str, &'static str, &'static str);
-
-#[rustfmt::skip]
-const NETWORK_HOOKS: [Hook; 11] = [
-    ("type reqMsg", r"^type reqMsg struct \{", "$0 ftqID int;"),
-    ("encoding of a request", r"^\s*(\w+)\.args = \w+\.Bytes\(\)", "$0; $1.ftqID = ftqCall($1)"),
-    ("wait for a reply", r"^\s*(\w+) := <-(\w+)\.replyCh", "$0; ftqReturn($2, $1.ok)"),
-    ("call of a handler", r"([\w.]+)\.Call\((\[\]reflect\.Value\{(\w+)\.rcvr,)", "ftqHandle($3, req, $1, $2"),
-    ("func MakeNetwork", r"^func MakeNetwork\(.*?\) \*Network \{", "$0 ftqNetwork();"),
-    ("func AddServer", r"\*Network\) AddServer\((\w+) [^,]+, (\w+) \*Server\) \{", "$0 ftqAddServer($1, $2);"),
-    // A reply that is recorded after the crash must not reach its caller.
-    ("func DeleteServer", r"\*Network\) DeleteServer\((\w+) [^,)]+\) \{", "$0 defer ftqDeleteServer($1);"),
-    ("func Enable", r"\*Network\) Enable\((\w+) [^,]+, (\w+) bool\) \{", "$0 ftqEnable($1, $2);"),
-    ("func Reliable", r"\*Network\) Reliable\((\w+) bool\) \{", r#"$0 ftqSwitch("loss", !$1);"#),
-    ("func LongReordering", r"\*Network\) LongReordering\((\w+) bool\) \{", r#"$0 ftqSwitch("reorder", $1);"#),
-    ("func Cleanup", r"\*Network\) Cleanup\(\) \{", r#"$0 ftqSwitch("end", true);"#),
+const TAP: [(&str, &str); 3] = [
+    ("ftq_tap.go", include_str!("tap.go")),
+    ("ftq_tap_node.go", include_str!("tap_node.go")),
+    ("ftq_tap_values.go", include_str!("tap_values.go")),
 ];
-const MAKE: Hook = (
-    "func Make(peers, me, persister, applyCh)",
-    r"^func Make\(\s*(\w+) \[\]\*(\w+)\.ClientEnd,(?:\s|//.*)*(\w+) int,[^{]*?(\w+) chan[^{]*\{",
-    "$0 $2.FtqMake($1, $3, $4);",
-);
-const APPLY: Hook = (
-    "loop over applyCh",
-    r"for (\w+) := range applyCh \{",
-    "$0 labrpc.FtqApply(applyCh, $1);",
-);
+const KNOWN: &str = "ftq lab knows the Raft lab of MIT 6.824 and 6.5840 from 2020 to 2026";
+/// The program of a node, in a lab that runs each node as a process.
+const DAEMON: &str = "main/raft1d.go";
+
+/// A file of the lab, with the code of its copy.
+type Tapped = (PathBuf, Vec<u8>);
 
 /// Where the parts of a lab are.
 #[derive(Debug)]
@@ -59,53 +40,82 @@ impl Layout {
         let found = [".", "raft1", "raft", "src/raft1", "src/raft"]
             .into_iter()
             .find_map(layout);
-        match found {
-            Some(layout) if layout.source.join("main/raft1d.go").exists() => Err(format!(
-                "this lab runs each node in a process of its own, which cannot be recorded. {KNOWN}"
-            )),
-            Some(layout) => Ok(layout),
-            None => Err(format!(
-                "there is no Raft lab in this folder. Go to src/raft or src/raft1, with your raft.go in it and the folder labrpc beside it. {KNOWN}"
-            )),
-        }
+        found.ok_or_else(|| format!(
+            "there is no Raft lab in this folder. Go to src, which has the folder labrpc, and raft1 or raft with your raft.go. {KNOWN}"
+        ))
     }
 
-    /// Writes the copies into `scratch`. Returns the file that lists them.
-    pub(super) fn write_overlay(&self, scratch: &Path) -> Result<PathBuf, String> {
-        let network = self.source.join("labrpc/labrpc.go");
-        let mut files = vec![(network.clone(), read(&network)?)];
-        for hook in NETWORK_HOOKS {
-            insert(hook, files.iter_mut(), &network)?;
-        }
-        let listed = fs::read_dir(&self.raft).map_err(|error| format!("{}: {error}", self.raft.display()))?;
-        for path in listed.flatten().map(|entry| entry.path()) {
-            if path.extension().is_some_and(|ending| ending == "go") && path.is_file() {
-                files.push((path.clone(), read(&path)?));
-            }
-        }
-        insert(MAKE, files.iter_mut(), &self.raft)?;
-        let is_tester = |path: &Path| {
-            ["config.go", "config_test.go", "server.go"]
-                .iter()
-                .any(|name| path.ends_with(name))
-        };
-        insert(APPLY, files.iter_mut().filter(|(path, _)| is_tester(path)), &self.raft)?;
-        files.push((network.with_file_name("ftq_tap.go"), TAP.into()));
+    /// Returns the source of the program of a node, if each node is a process.
+    pub(super) fn daemon(&self) -> Option<PathBuf> {
+        Some(self.source.join(DAEMON)).filter(|path| path.is_file())
+    }
 
+    /// Writes the copies into `scratch`. Returns the file that lists them. `sockets` is the folder for those of daemons.
+    pub(super) fn write_overlay(&self, scratch: &Path, sockets: &Path) -> Result<PathBuf, String> {
+        let network = self.tapped_network()?;
+        let tap = TAP.map(|(name, code)| (network.0.with_file_name(name), code.into()));
         let write = |name: &str, bytes: &[u8]| {
             let path = scratch.join(name);
             fs::write(&path, bytes).map_err(|error| format!("{}: {error}", path.display()))?;
             Ok::<_, String>(path)
         };
         let mut copies = Map::new();
-        for (number, (path, code)) in files.iter().enumerate() {
+        for (number, (path, code)) in (self.tapped_nodes(sockets)?.into_iter())
+            .chain([network])
+            .chain(tap)
+            .enumerate()
+        {
             // The directive makes the compiler's errors name the student's file.
             let directive = format!("//line {}:1\n", path.display());
-            let code = code.strip_prefix("\u{feff}".as_bytes()).unwrap_or(code);
-            let copy = write(&format!("{number}.go"), &[directive.as_bytes(), code].concat())?;
+            let copy = write(&format!("{number}.go"), &[directive.as_bytes(), &code].concat())?;
             copies.insert(path.display().to_string(), copy.display().to_string().into());
         }
         write("overlay.json", json!({ "Replace": copies }).to_string().as_bytes())
+    }
+
+    fn tapped_network(&self) -> Result<Tapped, String> {
+        let path = self.source.join("labrpc/labrpc.go");
+        let mut copy = (path.clone(), read(&path)?);
+        let calls = match self.daemon() {
+            Some(_) => hooks::CALLS_OF_DAEMONS,
+            None => hooks::CALLS_IN_ONE_PROCESS,
+        };
+        for hook in hooks::NETWORK.into_iter().chain(calls) {
+            require(hook, [&mut copy], &path)?;
+        }
+        Ok(copy)
+    }
+
+    /// Returns the copies of the student's package, and of the tester's.
+    fn tapped_nodes(&self, sockets: &Path) -> Result<Vec<Tapped>, String> {
+        let (mut files, tester) = (go_files(&self.raft)?, self.source.join("tester1"));
+        let import = files.iter().find_map(|(_, code)| hooks::import_of_network(code));
+        require(hooks::MAKE, &mut files, &self.raft)?;
+        let is_tester = |path: &Path| {
+            ["config.go", "config_test.go", "server.go"]
+                .iter()
+                .any(|name| path.ends_with(name))
+        };
+        require(
+            hooks::APPLY,
+            files.iter_mut().filter(|(path, _)| is_tester(path)),
+            &self.raft,
+        )?;
+        for folder in [&tester, &tester.join("sockrpc")].into_iter().filter(|it| it.is_dir()) {
+            files.extend(go_files(folder)?);
+        }
+        if self.daemon().is_some() {
+            require(hooks::DAEMON, &mut files, &tester)?;
+        }
+        for (_, code) in &mut files {
+            for hook in hooks::WHERE_FOUND {
+                hooks::insert(hook, code);
+            }
+            hooks::insert_at_results(code);
+            hooks::move_sockets(code, &sockets.display().to_string());
+            hooks::add_import(code, import.as_deref().unwrap_or_default());
+        }
+        Ok(files)
     }
 
     /// Returns the variables that Go needs for a lab from before its modules.
@@ -126,21 +136,28 @@ impl Layout {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, String> {
-    fs::read(path).map_err(|error| format!("{}: {error}", path.display()))
+    let code = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(code.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&code).to_vec())
+}
+
+fn go_files(folder: &Path) -> Result<Vec<Tapped>, String> {
+    let listed = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    let paths = listed.flatten().map(|entry| entry.path());
+    let paths = paths.filter(|path| path.extension().is_some_and(|ending| ending == "go") && path.is_file());
+    paths.map(|path| Ok((path.clone(), read(&path)?))).collect()
 }
 
 /// Inserts a hook wherever it fits. At least one of the files at `place` must have it.
-fn insert<'a>(hook: Hook, files: impl Iterator<Item = &'a mut (PathBuf, Vec<u8>)>, place: &Path) -> Result<(), String> {
-    let (name, expression, replacement) = hook;
-    let expression = Regex::new(&format!("(?m-u){expression}")).expect("the expressions of the hooks are valid");
+fn require<'a>(hook: Hook, files: impl IntoIterator<Item = &'a mut Tapped>, place: &Path) -> Result<(), String> {
     let mut is_found = false;
-    for (_, code) in files.filter(|(_, code)| expression.is_match(code)) {
-        (*code, is_found) = (expression.replace_all(code, replacement.as_bytes()).into_owned(), true);
+    for (_, code) in files {
+        is_found |= hooks::insert(hook, code);
     }
     is_found.then_some(()).ok_or_else(|| {
         format!(
-            "{} has no {name} in the form that the course hands out, so this lab cannot be recorded. {KNOWN}",
-            place.display()
+            "{} has no {} in the form that the course hands out, so this lab cannot be recorded. {KNOWN}",
+            place.display(),
+            hook.0
         )
     })
 }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::fields::{Fields, Rpc};
-use crate::transcript::{Applied, Item, Sent, Transcript, name, shortened};
+use crate::transcript::{Applied, Item, Sent, Transcript, Word, name, shortened};
 
 /// A line of `tap.go`. Each kind uses some of the fields.
 #[derive(Default, Deserialize)]
@@ -24,6 +24,23 @@ struct Tapped {
     on: bool,
     method: String,
     body: Value,
+    index: i64,
+    term: i64,
+    state: u64,
+    snapshot: i64,
+    waited: u64,
+    text: String,
+}
+
+/// A call into a node that has not returned.
+#[derive(Clone)]
+pub(super) struct OpenCall {
+    pub(super) node: usize,
+    pub(super) since_us: u64,
+    /// The name of the method.
+    pub(super) method: String,
+    /// For a handler: the request.
+    pub(super) request: Option<String>,
 }
 
 #[derive(Default)]
@@ -35,7 +52,15 @@ pub(super) struct Recording {
     pub(super) is_cut: bool,
     pub(super) now_us: u64,
     /// The latest command that a crashed life has applied after its node had started again.
-    pub(super) applied_late: Option<Applied>,
+    pub(super) applied_late: Option<(u64, Applied)>,
+    /// The handler in which a node has panicked first.
+    pub(super) panic: Option<OpenCall>,
+    /// The latest profile of each node's goroutines, with its time.
+    pub(super) stacks: HashMap<usize, (u64, String)>,
+    /// The handlers that run, by the id of their call.
+    handlers: HashMap<u64, OpenCall>,
+    /// The tester's call that hangs in each node.
+    stuck: HashMap<usize, OpenCall>,
     /// The position of each call's latest message, with its sender and its receiver.
     calls: HashMap<u64, (usize, usize, usize)>,
     /// The node of each life.
@@ -48,11 +73,9 @@ pub(super) struct Recording {
 impl Recording {
     pub(super) fn read(lines: impl BufRead, fields: &Fields) -> Recording {
         let mut it = Recording::default();
-        // The process can exit in the middle of its last line.
-        for line in lines
-            .lines()
-            .map_while(|line| serde_json::from_str::<Tapped>(&line.ok()?).ok())
-        {
+        // A process can exit in the middle of its last line.
+        let lines = lines.split(b'\n').map_while(Result::ok);
+        for line in lines.filter_map(|line| serde_json::from_slice::<Tapped>(&line).ok()) {
             it.now_us = it.now_us.max(line.us);
             it.is_cut = line.kind == "full";
             match line.kind.as_str() {
@@ -64,6 +87,24 @@ impl Recording {
             }
         }
         it
+    }
+
+    /// Returns the nodes that run and are connected at the end.
+    pub(super) fn connected(&self) -> Vec<usize> {
+        let is_connected = |node: &usize| self.lives[*node].is_some() && !self.faults.contains(&disconnected(*node));
+        (0..self.lives.len()).filter(is_connected).collect()
+    }
+
+    /// Returns the calls that have not returned at the end.
+    pub(super) fn open_calls(&self) -> impl Iterator<Item = &OpenCall> {
+        self.handlers.values().chain(self.stuck.values())
+    }
+
+    fn crash(&mut self, node: usize) {
+        self.handlers.retain(|_, call| call.node != node);
+        self.stuck.remove(&node);
+        self.stacks.remove(&node);
+        self.push(Item::Crashed(node));
     }
 
     fn push(&mut self, item: Item) {
@@ -92,7 +133,7 @@ impl Recording {
         };
         self.nodes.insert(line.life, line.node);
         if life.replace(line.life).is_some() {
-            self.push(Item::Crashed(line.node));
+            self.crash(line.node);
         }
         self.push(Item::Record(Box::new(Record::new(
             self.now_us,
@@ -105,6 +146,10 @@ impl Recording {
     fn add_step(&mut self, line: Tapped, fields: &Fields) -> Option<()> {
         let node = *self.nodes.get(&line.life)?;
         let is_after_crash = self.lives[node] != Some(line.life);
+        if let Some(word) = word(&line).filter(|_| !is_after_crash) {
+            self.push(Item::Said(node, Box::new(word)));
+            return Some(());
+        }
         let body = match line.body {
             Value::Object(body) => body,
             _ => Map::new(),
@@ -132,16 +177,31 @@ impl Recording {
                     false => self.send(line.call, sent),
                 }
             }
-            "apply" if is_after_crash && self.lives[node].is_some() => self.applied_late = Some(applied(node, &body)?),
+            "apply" if is_after_crash && self.lives[node].is_some() => {
+                self.applied_late = Some((self.now_us, applied(node, &body)?))
+            }
             // The network drops the replies of a crashed node.
             _ if is_after_crash => return None,
             "crash" => {
                 self.lives[node] = None;
-                self.push(Item::Crashed(node));
+                self.crash(node);
             }
             // The tester switches all links of a node together, also the one to the node itself.
-            "link" if line.node == node => self.set_fault(format!("{} is disconnected", name(node)), !line.on),
+            "link" if line.node == node => self.set_fault(disconnected(node), !line.on),
+            "panic" => self.panic = self.panic.take().or(self.handlers.remove(&line.call)),
+            "stacks" => drop(self.stacks.insert(node, (self.now_us, line.text))),
+            "stuck" => {
+                let (since_us, method) = (self.now_us.saturating_sub(line.waited), line.method);
+                self.stuck.entry(node).or_insert(OpenCall {
+                    node,
+                    since_us,
+                    method,
+                    request: None,
+                });
+            }
+            "unstuck" => drop(self.stuck.remove(&node)),
             "reply" => {
+                self.handlers.remove(&line.call);
                 let original = Some(format!("reply {}", shortened(&body)));
                 let rpc = match fields.recognise(&body) {
                     answer @ Rpc::Answer { .. } => answer,
@@ -162,7 +222,27 @@ impl Recording {
                     },
                 );
             }
-            "handle" | "return" => self.push(Item::Delivered(incoming?.0)),
+            "handle" => {
+                let position = incoming?.0;
+                if let Item::Sent(Sent {
+                    original: request @ Some(text),
+                    ..
+                }) = &self.transcript[position].1
+                {
+                    let (since_us, method) = (self.now_us, text.split(' ').next()?.to_owned());
+                    self.handlers.insert(
+                        line.call,
+                        OpenCall {
+                            node,
+                            since_us,
+                            method,
+                            request: request.clone(),
+                        },
+                    );
+                }
+                self.push(Item::Delivered(position));
+            }
+            "return" => self.push(Item::Delivered(incoming?.0)),
             "apply" => self.push(Item::Applied(Box::new(applied(node, &body)?))),
             _ => return None,
         }
@@ -173,6 +253,37 @@ impl Recording {
         self.calls.insert(call, (self.transcript.len(), sent.from, sent.to));
         self.push(Item::Sent(sent));
     }
+}
+
+fn disconnected(node: usize) -> String {
+    format!("{} is disconnected", name(node))
+}
+
+/// Returns what a node says in a line, if it is of such a kind.
+fn word(line: &Tapped) -> Option<Word> {
+    let Tapped {
+        index,
+        term,
+        state,
+        on: leads,
+        ..
+    } = *line;
+    Some(match line.kind.as_str() {
+        "state" => Word::State { term, leads },
+        "command" => Word::Start {
+            command: line.body.clone(),
+            index,
+            term,
+            leads,
+        },
+        "snapshot" => Word::Snapshot(index.try_into().ok()?),
+        "save" => Word::Saved {
+            state,
+            snapshot: line.snapshot.try_into().ok(),
+            place: line.text.clone(),
+        },
+        _ => return None,
+    })
 }
 
 /// Recognises the arguments of a call.
@@ -214,6 +325,7 @@ fn applied(node: usize, body: &Map<String, Value>) -> Option<Applied> {
             .get("SnapshotTerm")
             .and_then(Value::as_u64)
             .filter(|term| *term > 0),
+        is_empty: is_set("SnapshotValid") && body.get("Snapshot").is_some_and(Value::is_array),
         original: format!("ApplyMsg {}", shortened(body)),
     })
 }

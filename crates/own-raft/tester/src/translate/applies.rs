@@ -11,7 +11,7 @@ use crate::fields::Rpc;
 use crate::transcript::{Applied, Item, Transcript, name};
 
 /// Reports whether a program applies its commands under the indexes of their entries. Some do not count their empty entries.
-pub(super) fn have_log_indexes(transcript: &Transcript, numbering: &Numbering) -> bool {
+pub(crate) fn have_log_indexes(transcript: &Transcript, numbering: &Numbering) -> bool {
     let mut unseen: HashMap<u64, Vec<&Value>> = HashMap::new();
     for (_, item) in transcript {
         if let Item::Applied(applied) = item

@@ -5,7 +5,7 @@ use observed::Position;
 use crate::fields::{Append, Rpc};
 use crate::transcript::{Item, Transcript};
 
-pub(super) struct Numbering {
+pub(crate) struct Numbering {
     /// What is added to each index, so that none is negative.
     shift: i64,
     /// By how much the commit index is ahead in the first append. It is then a count, or has a sloppy first value.
@@ -13,11 +13,11 @@ pub(super) struct Numbering {
     /// Whether a missing index of the previous entry means 0.
     omits_zero: bool,
     /// Whether the term of the previous entry has an unknown name.
-    pub(super) lacks_previous_terms: bool,
+    pub(crate) lacks_previous_terms: bool,
 }
 
 impl Numbering {
-    pub(super) fn of(transcript: &Transcript) -> Numbering {
+    pub(crate) fn of(transcript: &Transcript) -> Numbering {
         let appends = || {
             transcript.iter().filter_map(|(_, item)| match item {
                 Item::Sent(sent) => match &sent.rpc {
@@ -40,12 +40,12 @@ impl Numbering {
         }
     }
 
-    pub(super) fn index(&self, index: i64) -> u64 {
+    pub(crate) fn index(&self, index: i64) -> u64 {
         index.saturating_add(self.shift).clamp(0, i64::MAX / 2) as u64
     }
 
     /// Returns the entry before those of an append.
-    pub(super) fn previous(&self, append: &Append) -> Option<Position> {
+    pub(crate) fn previous(&self, append: &Append) -> Option<Position> {
         let index = self.index(append.previous_index.or(self.omits_zero.then_some(0))?);
         (!self.lacks_previous_terms).then_some(Position {
             term: append.previous_term,
@@ -54,7 +54,7 @@ impl Numbering {
     }
 
     /// Returns an index that the leader has surely committed.
-    pub(super) fn commit(&self, append: &Append) -> Option<u64> {
+    pub(crate) fn commit(&self, append: &Append) -> Option<u64> {
         Some(self.index(append.commit?.saturating_sub(self.commit_ahead)))
     }
 }

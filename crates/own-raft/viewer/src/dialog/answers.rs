@@ -4,7 +4,7 @@ use observed::Verdict;
 
 use super::action::Action;
 use super::dom::{El, button, el, part};
-use super::patterns;
+use super::{patterns, quotes};
 use crate::protocol::{Gesture, Item, Judged, Leader, Report, Request, ShownStep, Side, Source};
 
 pub(super) fn show(report: &Report) {
@@ -35,12 +35,21 @@ pub(super) fn show(report: &Report) {
         (!report.leaders.is_empty() || !report.remarks.is_empty()).then(|| section("Who led when", [leaders, remarks])),
         (!report.failures.is_empty()).then(|| section("The tester reports", [failures])),
         (!report.guarantees.is_empty()).then(|| section("Guarantees, in what these files show", [guarantees])),
-        report.wrong_step.as_ref().map(wrong_step),
     ];
+    let stall = report.stall.as_ref().map(|it| step("Where progress stops", "li", it));
+    let wrong_step = report
+        .wrong_step
+        .as_ref()
+        .map(|it| step("The first wrong step", "li.is-broken", it));
     if report.is_broken || has_finding {
         sections.reverse();
     }
-    let mut sections = sections.into_iter().flatten();
+    let (before, after) = if has_finding { (None, stall) } else { (stall, None) };
+    let mut sections = [wrong_step, before]
+        .into_iter()
+        .chain(sections)
+        .chain([after])
+        .flatten();
     let answers = part(".findings").cleared().with(sections.next());
     let answers = answers.with((!report.notices.is_empty()).then_some(notices));
     answers.with(sections).0.set_scroll_top(0);
@@ -81,13 +90,16 @@ fn leader(leader: &Leader) -> El {
 }
 
 fn quote((source, text): &(Source, String)) -> El {
-    el("p.quote").with([visit(source), el("code").own(text)])
+    el("div.quote").with([visit(source)]).with(quotes::all(text))
 }
 
-fn wrong_step(step: &ShownStep) -> El {
-    let sentences = [el("p.explanation").say(&step.text), el("p.dim").say(&step.rule)];
-    let card = el("li.is-broken").with(sentences).with(step.lines.iter().map(quote));
-    section("The first wrong step", [el("ul.guarantees").with([card])])
+fn step(title: &str, tag: &str, step: &ShownStep) -> El {
+    let rule = (!step.rule.is_empty()).then(|| el("p.dim").say(&step.rule));
+    let card = el(tag).with([el("p.explanation").say(&step.text)]).with(rule);
+    section(
+        title,
+        [el("ul.guarantees").with([card.with(step.lines.iter().map(quote))])],
+    )
 }
 
 fn guarantee(judged: &Judged) -> El {

@@ -104,7 +104,16 @@ pub(super) fn create(send: fn(Request)) -> El {
             el("section.ours")
                 .shown(false)
                 .with([ours, timeline::create(Side::Ours, send)]),
-            el("section.file").with([el("div.file-head"), lines]),
+            el("section.file").with([
+                el("div.file-message")
+                    .shown(false)
+                    .attr("tabindex", "0")
+                    .attr("role", "region")
+                    .label("aria-label", "The selected message"),
+                el("details.file-choice").with([el("summary").say("Lines of the file")]),
+                el("div.file-head"),
+                lines,
+            ]),
         ]),
     ]);
     // The dialog translates its own texts.

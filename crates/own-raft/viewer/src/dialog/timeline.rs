@@ -9,6 +9,7 @@ use web_sys::{Event, KeyboardEvent, PointerEvent, ResizeObserver, WheelEvent};
 
 use super::action::Action;
 use super::dom::{El, button, el, find, part, svg, translated};
+use super::quotes;
 use crate::protocol::{Frame, Gesture, Lines, NodeRow, Request, ShownEntry, Side};
 
 /// A pointer that moves less than this many pixels clicks.
@@ -235,6 +236,8 @@ fn entry(entry: &ShownEntry) -> El {
 }
 
 pub(super) fn show_lines(lines: &Lines) {
+    let message = part(".file-message").shown(!lines.original.is_empty());
+    message.cleared().with(quotes::all(&lines.original));
     let (first, last) = lines.numbers;
     let turn = |label: &str, number: u32, is_possible: bool| {
         let line = Line {

@@ -32,7 +32,7 @@ pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
         let Operation::Read(Some(value)) = &call.operation else { return None };
         let (write, ended, name) = (unanswered.get(&(&call.key, value))?, call.ended?, call.server.as_deref()?);
         Some(WrongStep {
-            rule: BOUND,
+            rule: BOUND.to_owned(),
             text: format!("A read at {name} returns {value}, but the write of this value has never reached a majority. A node has applied an entry that was not committed."),
             finding: Finding { at_us: ended.at_us, node: Some(name.to_owned()), lines: vec![ended.line, *write] },
         })

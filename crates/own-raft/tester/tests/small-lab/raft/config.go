@@ -19,13 +19,13 @@ func begin(t *testing.T, planted string) *cluster {
 	c := &cluster{T: t, net: labrpc.MakeNetwork(), applied: map[int]interface{}{}}
 	t.Cleanup(c.net.Cleanup)
 	for node := range c.nodes {
-		c.start(node, &Disk{log: []Entry{{}}})
+		c.start(node, &Persister{})
 	}
 	c.isolate(-1)
 	return c
 }
 
-func (c *cluster) start(node int, disk *Disk) {
+func (c *cluster) start(node int, disk *Persister) {
 	var ends []*labrpc.ClientEnd
 	for to := range c.nodes {
 		ends = append(ends, c.net.End([2]int{node, to}, to))
@@ -42,16 +42,11 @@ func (c *cluster) start(node int, disk *Disk) {
 	}()
 }
 
-func (c *cluster) compare(index int, command interface{}) {
-	if first := c.applied[index]; first != nil && first != command {
-		c.Errorf("two commands at index %d", index)
-	}
-	c.applied[index] = command
-}
+func (c *cluster) tell(node int, order Order) { c.nodes[node].Obey(&order, nil) }
 
 func (c *cluster) restart(node int) {
 	c.net.DeleteServer(node)
-	c.start(node, c.nodes[node].Disk)
+	c.start(node, c.nodes[node].disk)
 }
 
 // isolate disconnects one node, and connects all others.

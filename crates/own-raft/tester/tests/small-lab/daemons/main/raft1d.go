@@ -1,0 +1,9 @@
+package main
+
+import (
+	"os"
+
+	raft "lab/raft1"
+)
+
+func main() { raft.RunDaemon(os.Args[1:]) }
