@@ -81,6 +81,7 @@ fn names_that_others_rely_on(page: &Page) {
         "Pause",
         "Isolate",
         "Fire its timer",
+        "Split the vote",
         "More",
         "Make deaf",
         "Wipe disk…",

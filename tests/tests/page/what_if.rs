@@ -113,8 +113,7 @@ fn the_card_of_a_node_splits_the_vote() {
         |page| {
             first_screen(page);
             set_pace(page, "off");
-            page.click_named("Card of Node 1");
-            page.click_text(".card-actions button", "Split the vote");
+            page.choose(1, "Split the vote");
             says(page, ".story-log", "had no winner");
         },
     );

@@ -170,7 +170,7 @@ pub(super) fn DareFoot() -> impl IntoView {
             // In a narrow window, the queue is far below the ring.
             <button data-do="dare-push" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
                 on:click=act(queue_box::push)>{Source::Page.text(queue_box::push_label)}</button>
-            <button data-do="dare-undo" hidden=lesson_flag(|view| view.is_elsewhere) aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
+            <button data-do="dare-undo" hidden=lesson_flag(move |view| view.is_elsewhere || is_won(view) && is_solution(view)) aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
                 data-next="[data-do=dare-compare]" on:click=send(LearnRequest::Undo)>"Undo"</button>
             <button data-do="dare-hint" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
                 data-next="[data-do=dare-compare]" on:click=hint>"Hint"</button>
