@@ -7,12 +7,11 @@ pub(crate) mod theme;
 
 use leptos::prelude::*;
 use node::protocol::WORKERS_MAX;
-use story::{Headline, Suggestion, Tempo, headline};
+use story::{Headline, Tempo, headline};
 
 use super::common::dialog::{SETTINGS, START_OVER, close, open};
 use super::common::field;
 use super::common::widgets::{self, act, flag, text};
-use super::stage::next_step;
 use crate::control::app::{App, app};
 use crate::control::browser;
 use crate::state::settings::{NUMBERS, Settings as Chosen};
@@ -42,10 +41,10 @@ pub(crate) fn Settings() -> impl IntoView {
                 <button on:click=act(|| preset((150, 300), 50))>"150–300 ms, as in the paper"</button>
                 <button on:click=act(|| preset((1_000, 5_000), 250))>"1–5 s, to watch"</button>
             </div>
-            <div hidden=flag(|app| app.shows_past() || !next_step::can_split_vote(app))>
+            <div hidden=flag(|app| app.shows_past() || !app.can_split_vote())>
                 <p class="hint">"Random timers make a split vote rare. To see one, use the paper’s Raft and fire all timers at once:"</p>
                 <div class="presets">
-                    <button data-do="split-vote" on:click=act(|| { close(SETTINGS); next_step::carry_out(Suggestion::Tie); })>"Split the vote"</button>
+                    <button data-do="split-vote" on:click=act(|| { close(SETTINGS); app().split_vote(); })>"Split the vote"</button>
                 </div>
             </div>
             <h3>"Network"</h3>

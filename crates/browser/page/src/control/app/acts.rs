@@ -10,6 +10,7 @@ use page_protocol::{ConfirmableAction, Request, ToRecorder};
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Options};
 use story::cluster::Node;
 use story::journal::{Act, Author};
+use story::{as_in_paper, tying_nodes};
 use trace::UserAction;
 
 use super::App;
@@ -34,6 +35,20 @@ impl App {
         for id in down {
             self.act(UserAction::Start(id));
         }
+    }
+
+    /// Reports whether [`Self::split_vote`] would work. Server processes keep the extensions that prevent it.
+    pub(crate) fn can_split_vote(&self) -> bool {
+        (self.shows_past() || !self.live.borrow().are_processes()) && !tying_nodes(&self.shown()).is_empty()
+    }
+
+    /// Turns off the extensions that prevent a tie, and fires enough election timers at once that nobody wins.
+    pub(crate) fn split_vote(self: &Rc<Self>) {
+        let (features, nodes) = (self.options().features, tying_nodes(&self.shown()));
+        if features != as_in_paper(features) {
+            self.act(UserAction::SetFeatures(as_in_paper(features)));
+        }
+        nodes.into_iter().for_each(|id| self.act(UserAction::FireTimer(id)));
     }
 
     /// Carries out an action at the shown instant: in the real cluster if this is the present, else in a branch.

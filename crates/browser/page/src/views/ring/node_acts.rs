@@ -4,7 +4,6 @@ use leptos::prelude::*;
 use node::protocol::AdminRequest;
 use page_protocol::ActionKind;
 use raft_core::{NodeId, Role, Standing};
-use story::Suggestion;
 use story::cluster::Node;
 use trace::UserAction;
 
@@ -13,7 +12,6 @@ use crate::control::app::{App, app};
 use crate::control::learn::learning::learning;
 use crate::views::rules;
 use crate::views::settings::delete_dialogs;
-use crate::views::stage::next_step;
 
 /// An action on a node.
 pub(crate) struct NodeAct {
@@ -142,8 +140,8 @@ const FIRE_TIMER: NodeAct = NodeAct {
 /// Lets all voters but the leader stand at once, whichever node it is asked of.
 const SPLIT_VOTE: NodeAct = NodeAct {
     label: |_, _| "Split the vote",
-    does: |_| next_step::carry_out(Suggestion::Tie),
-    is_possible: |app, _| next_step::can_split_vote(app),
+    does: |_| app().split_vote(),
+    is_possible: |app, _| app.can_split_vote(),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers) && allowed.contains(&ActionKind::Extensions),
 };
 const ADD_NODE: NodeAct = NodeAct {

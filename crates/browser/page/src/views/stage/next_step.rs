@@ -5,12 +5,12 @@ use node::protocol::{AdminRequest, MessageAction};
 use page_protocol::Request;
 use raft_core::{Feature, NodeId, Standing};
 use story::diagnosis::best_log;
-use story::{Suggestion, as_in_paper, tying_nodes};
+use story::{Suggestion, as_in_paper};
 use trace::UserAction;
 use web_sys::MouseEvent;
 
 use super::wall;
-use crate::control::app::{App, app};
+use crate::control::app::app;
 use crate::views::common::widgets::{self, flag, text};
 use crate::views::learn::gallery;
 use crate::views::queue::queue_box;
@@ -45,11 +45,6 @@ pub(crate) fn NextStep() -> impl IntoView {
     }
 }
 
-/// Reports whether [`Suggestion::Tie`] would split the vote. Server processes keep the extensions that prevent it.
-pub(crate) fn can_split_vote(app: &App) -> bool {
-    (app.shows_past() || !app.live.borrow().are_processes()) && !tying_nodes(&app.shown()).is_empty()
-}
-
 /// Does what a suggestion says.
 pub(crate) fn carry_out(suggestion: Suggestion) {
     let app = app();
@@ -64,13 +59,7 @@ pub(crate) fn carry_out(suggestion: Suggestion) {
         Suggestion::Cut => wall::cut_when_ready(),
         Suggestion::TakeRule => app.open_next_dare(None),
         Suggestion::PaperRaft(_) => app.act(UserAction::SetFeatures(as_in_paper(app.options().features))),
-        Suggestion::Tie => {
-            let (features, nodes) = (app.options().features, tying_nodes(&app.shown()));
-            if features != as_in_paper(features) {
-                app.act(UserAction::SetFeatures(as_in_paper(features)));
-            }
-            nodes.into_iter().for_each(|id| app.act(UserAction::FireTimer(id)));
-        }
+        Suggestion::Tie => app.split_vote(),
         Suggestion::Isolate(id) => app.toggle_isolated(id),
         Suggestion::Disturb { node, pre_vote } => {
             // The settings stay as they are, so a reload ends the experiment.

@@ -5,9 +5,9 @@ mod stage;
 use leptos::prelude::*;
 use page_protocol::LIVE;
 use raft_core::{NodeId, Rule};
+use story::Tempo;
 use story::requests::{EpisodeRequest, Pair, Passage, Still};
 use story::what_if::Change;
-use story::{Suggestion, Tempo};
 use web_sys::KeyboardEvent;
 
 use crate::control::app::{App, app};
@@ -24,7 +24,7 @@ use crate::views::common::screen::Slide;
 use crate::views::common::widgets::{self, act, flag, item, list, text};
 use crate::views::share::episode_link;
 use crate::views::share::introduction::IntroductionLine;
-use crate::views::stage::{lit_sentence, next_step};
+use crate::views::stage::lit_sentence;
 
 const DIALOG: &str = "side-by-side";
 /// How long a sentence stays at least, in wall milliseconds.
@@ -348,12 +348,12 @@ pub(crate) fn SideBySide() -> impl IntoView {
         }
     });
     let can_tie = move |app: &App| {
-        sides.look(|it| matches!(it.change, Change::Tie(..))) && !app.shows_past() && next_step::can_split_vote(app)
+        sides.look(|it| matches!(it.change, Change::Tie(..))) && !app.shows_past() && app.can_split_vote()
     };
     let tie = act(|| {
         close();
         app().player().stop();
-        next_step::carry_out(Suggestion::Tie);
+        app().split_vote();
     });
     // A link ends with something to try.
     let invites = flag(move |app| app.shared_run().is_some() && !app.shows_dare() && sides.is_at_end());
