@@ -2,16 +2,18 @@
 
 These arguments choose a legal style:
   batch       an append has at most 16 entries
+  match-beat  every fifth append has no entries, and follows the last entry that the follower has confirmed
   beat        every second append has no entries
 
 These plant a bug:
   stale       a leader answers reads from its own state
   kept-vote   a new term does not free the vote
-  beyond      a follower commits beyond the last new entry; this needs `batch` or `beat` to do harm
+  beyond      a follower commits beyond the last new entry; this needs one of the styles to do harm
   old-term    a leader commits an entry of an earlier term by counting
   cut-log     each append cuts the log behind its entries
   recount     a repeated vote counts twice
   two-votes   two votes win
+  no-commit   a leader never commits
 """
 
 import json
@@ -60,8 +62,10 @@ class Node:
             self.deadline = time.monotonic() + 0.04
             self.beats += 1
             most = 0 if "beat" in sys.argv and self.beats % 2 else 16 if "batch" in sys.argv else None
+            follows_match = "match-beat" in sys.argv and self.beats % 5 == 0
+            most = 0 if follows_match else most
             for peer in self.peers:
-                before = self.next[peer] - 1
+                before = self.match[peer] if follows_match else self.next[peer] - 1
                 fields = {"prevLogIndex": before, "prevLogTerm": self.term_at(before), "leaderCommit": self.commit}
                 self.send(peer, type="ae", term=self.term, entries=self.log[before + 1 :][:most], **fields)
             return
@@ -126,6 +130,8 @@ class Node:
         self.match[peer] = max(self.match[peer], body["match"])
         self.next[peer] = self.match[peer] + 1
         index = sorted([len(self.log) - 1, *self.match.values()])[len(self.peers) // 2]
+        if "no-commit" in sys.argv:
+            return
         if self.term_at(index) == self.term or "old-term" in sys.argv:
             self.apply(index)
 

@@ -1,6 +1,7 @@
 //! The faults that pick single messages, each to provoke the break of one rule. None changes a message, or makes one up.
 
 use std::collections::{HashMap, HashSet};
+use std::time::Duration;
 
 use super::{Since, Stage, drop_if, is_request_for_vote, touches};
 use crate::fields::{Append, Rpc};
@@ -11,6 +12,8 @@ use crate::transcript::{Sent, name};
 
 /// The number of entries that a deposed leader is left with.
 const TAIL: usize = 4;
+/// A leader that sends no empty append for so long sends none while a follower lacks entries.
+const HEARTBEATS_WITHIN: Duration = Duration::from_millis(1_500);
 
 fn append_in(sent: &Sent) -> Option<&Append> {
     match &sent.rpc {
@@ -144,7 +147,10 @@ impl Stage<'_, '_> {
         let since = self.begin(&text, move |sent| {
             drop_if(sent.from == deposed || sent.to == deposed && has_entries(sent))
         });
-        self.until(|session| since.count_sent(session, |sent| sent.to == deposed) > 2)?;
+        // A leader can repeat its entries many times between two heartbeats. Only these arrive, and only the first ends the old term.
+        let is_heartbeat = |sent: &Sent| sent.to == deposed && append_in(sent).is_some() && !has_entries(sent);
+        let (began_us, most_us) = (since.at_us, HEARTBEATS_WITHIN.as_micros() as u64);
+        self.until(|session| since.count_sent(session, is_heartbeat) > 2 || session.now_us() > began_us + most_us)?;
 
         // A third leader must search for the last common entry, and can send a batch that ends before it.
         let term = term_of(self.session);
