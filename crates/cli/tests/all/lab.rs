@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use test_kit::process::{Run as _, command};
 use walkdir::WalkDir;
 
-use crate::command::{json_of, temporary};
+use crate::command::{assert_prints_as_in, json_of, temporary};
 use crate::tools::ftq_command;
 
 const TESTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../own-raft/tester");
@@ -191,7 +191,7 @@ fn what_a_node_tells_the_tester_is_judged_too() {
                 ("2/clues/0", "n1 rightly refuses"),
                 ("3/wrong_step/text", "returns index 1 for two commands"),
                 ("4/wrong_step/text", "n0 saves its state without its snapshot"),
-                ("4/wrong_step/message", "r.disk.Save(state.Bytes(), r.snapshot)"),
+                ("4/wrong_step/evidence", "r.disk.Save(state.Bytes(), r.snapshot)"),
                 ("5/stall/text", "The log is not trimmed"),
                 ("6/stall/text", "n1 says that it leads term 1"),
                 ("7/tester_warnings/0", "warning: the term has changed"),
@@ -298,4 +298,13 @@ fn our_go_code_is_formatted_and_vetted() {
         vet.args(["vet", "./..."]).current_dir(lab.path().join("src"));
         vet.env("GOCACHE", temporary("go-cache")).succeed();
     }
+}
+
+#[test]
+#[ignore = "needs Go: cargo xtask test --only tools"]
+fn the_walk_through_of_a_red_test_has_its_output() {
+    let (page, lab) = (include_str!("../../../../docs/learn/raft-lab.md"), lab_with_daemons());
+    assert_prints_as_in(page, "lab --out runs", |arguments| {
+        ftq_lab(&lab.path().join("src"), arguments).run()
+    });
 }

@@ -29,6 +29,8 @@ pub struct Lead {
     pub place: Option<(usize, u64)>,
     /// The program's own messages, or its lines of code.
     pub evidence: Vec<String>,
+    /// Whether it is only worth telling if nothing else is found.
+    pub is_weak: bool,
 }
 
 impl Lead {
@@ -49,6 +51,10 @@ impl Lead {
     pub(crate) fn with(mut self, evidence: impl IntoIterator<Item = String>) -> Lead {
         self.evidence.extend(evidence);
         self
+    }
+
+    pub(crate) fn weak(self) -> Lead {
+        Lead { is_weak: true, ..self }
     }
 
     /// Returns the name of its node.
@@ -74,7 +80,10 @@ impl Lead {
 pub(crate) fn at_end(transcript: &Transcript, nodes: usize, connected: &[usize], end_us: u64) -> Option<Lead> {
     let exchanges = phase::exchanges(transcript);
     let phase = Phase::last(transcript, &exchanges, nodes, connected, end_us);
-    if let Some(lead) = own_word::leads_without_votes(&phase) {
+    if let Some(lead) = own_word::leads_without_votes(&phase)
+        .or_else(|| own_word::leads_old_term(&phase))
+        .or_else(|| replication::lacks_term(&phase))
+    {
         return Some(lead);
     }
     if !phase.is_majority(connected.len()) {
@@ -84,7 +93,7 @@ pub(crate) fn at_end(transcript: &Transcript, nodes: usize, connected: &[usize],
         );
         return phase
             .is_long()
-            .then(|| Lead::at(connected.first().copied().unwrap_or(0), phase.since_us, text));
+            .then(|| Lead::at(connected.first().copied().unwrap_or(0), phase.since_us, text).weak());
     }
     let Some(leader) = phase.leader() else {
         return election::without_leader(&phase, 0);

@@ -95,9 +95,10 @@ impl<'a> Answer<'a> {
                 format!("wrong step at {}: {}", seconds(it.at_us), it.text),
                 format!("rule: {}", it.rule),
             ];
-            (sentences, Vec::from_iter(it.message.iter().flat_map(|all| all.lines())))
+            (sentences, Vec::from_iter(it.evidence.iter().map(|it| &**it)))
         }));
-        parts.extend(test.stall.iter().map(of_lead));
+        let is_needed = |stall: &&Lead| !stall.is_weak || self.mistake.is_none() && test.go_reports.is_empty();
+        parts.extend(test.stall.iter().filter(is_needed).map(of_lead));
         if self.outcome() == Outcome::Red && test.stall.is_none() && test.go_reports.is_empty() {
             parts.push((
                 vec!["No RPC shows a wrong step, or a place at which progress stops.".to_owned()],
@@ -141,7 +142,7 @@ impl<'a> Answer<'a> {
             "round": round,
             "verdict": self.outcome().word().to_lowercase(),
             "failure": test.failure,
-            "wrong_step": self.mistake.as_ref().map(|it| json!({ "text": it.text, "rule": it.rule, "message": it.message, "at_us": it.at_us })),
+            "wrong_step": self.mistake.as_ref().map(|it| json!({ "text": it.text, "rule": it.rule, "message": it.evidence.first(), "evidence": it.evidence, "at_us": it.at_us })),
             "stall": test.stall.as_ref().map(of_lead),
             "go_reports": Vec::from_iter(test.go_reports.iter().map(of_lead)),
             "clues": Vec::from_iter(test.stall.iter().map(clue)),

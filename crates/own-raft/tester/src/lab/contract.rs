@@ -38,6 +38,7 @@ struct Node<'a> {
     /// The sizes of its latest save.
     state_bytes: u64,
     snapshot_bytes: u64,
+    has_saved: bool,
     has_shrunk: bool,
     /// The save that has replaced its snapshot with nothing.
     emptied: Option<(u64, &'a Word)>,
@@ -47,7 +48,10 @@ struct Node<'a> {
 pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
     let (mut nodes, mut found) = (vec![Node::default(); recording.lives.len()], Breaches::default());
     // The command at each node, term and index; and the indexes that `Start` has returned for each command.
-    let (mut places, mut indexes) = (HashMap::new(), HashMap::<_, Vec<(i64, &Word)>>::new());
+    let (mut places, mut indexes) = (
+        HashMap::<(usize, i64, i64), _>::new(),
+        HashMap::<_, Vec<(i64, &Word)>>::new(),
+    );
     let mut first_applied = HashMap::new();
     let mut accuse = |lead, rule| found.wrong_step = found.wrong_step.take().or(Some((lead, rule)));
     let mut causes = Vec::new();
@@ -55,6 +59,15 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
         match item {
             Item::Crashed(node) => {
                 let it = &mut nodes[*node];
+                // A node that has forgotten its term uses it again, which is another mistake.
+                places.retain(|(own, ..), _| own != node);
+                if it.applied.is_some() && !it.has_saved && causes.is_empty() {
+                    let text = format!(
+                        "{} crashes, and has never saved its state. It must save its term, its vote and its log before it answers.",
+                        name(*node)
+                    );
+                    causes.push(Lead::at(*node, *at_us, text));
+                }
                 (it.applied, it.command, it.has_restarted) = (None, None, true);
                 if let Some((saved_us, word @ Word::Saved { place, .. })) = it.emptied.take() {
                     let text = format!(
@@ -155,7 +168,7 @@ impl<'a> Node<'a> {
             Word::Saved { state, snapshot, .. } => {
                 // A vote changes the size by a byte or two.
                 self.has_shrunk |= self.taken > 0 && state.saturating_add(ENTRY_BYTES_MIN) <= self.state_bytes;
-                self.state_bytes = state;
+                (self.state_bytes, self.has_saved) = (state, self.has_saved || state > 0);
                 match snapshot {
                     Some(0) if self.snapshot_bytes > 0 => self.emptied = Some((at_us, word)),
                     Some(1..) => self.emptied = None,

@@ -77,8 +77,8 @@ impl LabTest {
                 })
                 .or_else(|| reports.hang(sources))
                 .or_else(|| stall::needless_elections(transcript, nodes))
-                .or(oddities.into_iter().next())
-                .or_else(|| stall::needless_appends(transcript, nodes, &connected, end_us)),
+                .or(oddities.into_iter().next().map(Lead::weak))
+                .or_else(|| stall::needless_appends(transcript, nodes, &connected, end_us).map(Lead::weak)),
             None => stall::needless_elections(transcript, nodes),
         };
 

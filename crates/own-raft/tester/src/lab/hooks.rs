@@ -41,7 +41,7 @@ pub(super) const DAEMON: Hook = (
 );
 pub(super) const MAKE: Hook = (
     "func Make(peers, me, persister, applyCh)",
-    r"^func Make\(\s*(\w+) \[\]\*\w+\.ClientEnd,(?:\s|//.*)*(\w+) int,(?:\s|//.*)*(\w+) [^{]*?(\w+) chan[^{]*\{",
+    r"^func Make\w*\(\s*(\w+) \[\]\*\w+\.ClientEnd,(?:\s|//.*)*(\w+) int,(?:\s|//.*)*(\w+) [^{]*?(\w+) chan[^{]*\{",
     "$0 ftqtap.FtqMake($1, $2, $3, $4);",
 );
 pub(super) const APPLY: Hook = (

@@ -14,8 +14,8 @@ pub struct Mistake {
     pub rule: String,
     /// The microseconds since the start of the test.
     pub at_us: i64,
-    /// The student's own messages or lines that show it, one a line.
-    pub message: Option<String>,
+    /// The student's own messages or lines that show it. The first is that of the step.
+    pub evidence: Vec<String>,
 }
 
 impl LabTest {
@@ -52,7 +52,7 @@ impl LabTest {
                 text,
                 rule,
                 at_us: finding.at_us,
-                message: Some(messages.join("\n")).filter(|it| !it.is_empty()),
+                evidence: messages.iter().flat_map(|it| it.lines()).map(str::to_owned).collect(),
             }
         }))
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::phase::{Leader, Phase};
+use super::phase::{Exchange, Leader, Phase};
 use super::{ATTEMPTS_MIN, Lead};
 use crate::transcript::{Word, name};
 
@@ -30,6 +30,20 @@ pub(super) fn leads_without_votes(phase: &Phase<'_>) -> Option<Lead> {
         let count = BTreeSet::from_iter(votes.map(|it| it.request.to)).len() + 1;
         let text = format!("{} says that it leads term {term}, but has only {count} of {} votes in that term. Look at what GetState returns, and at how a node stops leading.", name(node), phase.nodes);
         (leads && !phase.is_majority(count)).then(|| Lead::at(node, at_us, text).with([word.to_string()]))
+    })
+}
+
+/// Finds a node that says that it leads a term, although a message of a later term has reached it.
+pub(super) fn leads_old_term(phase: &Phase<'_>) -> Option<Lead> {
+    last_states(phase).into_iter().find_map(|(node, (at_us, term, leads, word))| {
+        let heard = |it: &Exchange<'_>| match it.request.to == node {
+            true => it.vote_term().or(it.append().map(|it| it.term)).zip(it.reply.and(it.arrived_us)),
+            false => it.answer().map(|(term, _)| term).zip(it.returned_us).filter(|_| it.request.from == node),
+        };
+        let is_news = |(later, heard_us): &(u64, u64)| leads && *later > term && heard_us + SETTLED_US < at_us;
+        let (told, (later, _)) = phase.so_far.iter().find_map(|it| Some((it, heard(it).filter(is_news)?)))?;
+        let text = format!("{} still says that it leads term {term}, although it has heard of term {later}. Any message with a higher term makes a node a follower.", name(node));
+        Some(Lead::at(node, at_us, text).with([told.quote(), word.to_string()]))
     })
 }
 

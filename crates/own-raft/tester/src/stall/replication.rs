@@ -34,6 +34,25 @@ pub(super) fn stops(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
         .or_else(|| it.is_not_applied())
 }
 
+/// Finds an append in term 0, which has no leader.
+pub(super) fn lacks_term(phase: &Phase<'_>) -> Option<Lead> {
+    // Some programs count their terms from 0.
+    phase
+        .so_far
+        .iter()
+        .find_map(Exchange::vote_term)
+        .filter(|first| *first > 0)?;
+    let sent = phase
+        .exchanges()
+        .find(|it| it.append().is_some_and(|it| it.term == 0))?;
+    let node = sent.request.from;
+    let text = format!(
+        "{} sends an append with the term 0, which no leader has. Look at where it fills in the arguments.",
+        name(node)
+    );
+    Some(Lead::at(node, sent.at_us, text).with([sent.quote()]))
+}
+
 /// Returns a lead about heartbeats that come too often, or about entries that are sent again after they were confirmed.
 pub(super) fn sends_too_much(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
     let it = Office::new(phase, leader);

@@ -154,9 +154,12 @@ fn take_turns(tap: &mut Tap, after_ms: u64) {
 type Case = (fn(&mut Tap), &'static str, Option<u64>);
 
 #[rustfmt::skip]
-const CASES: [Case; 20] = [
+const CASES: [Case; 23] = [
     (|tap| { (1..3).for_each(|part| tap.add(part, "crash", json!({}))); tap.wait(3_000) }, "No majority is connected: only 1 of 3", Some(0)),
     (|tap| tap.wait(3_000), "Nobody stands", None),
+    (|tap| { tap.stand(0, 1, true); tap.ask((1, 0), 2, true); tap.wait(100); tap.add(0, "state", json!({ "term": 1, "on": true })) }, "still says that it leads term 1", Some(0)),
+    (|tap| tap.lead(|tap, _| tap.call((0, 1), "AppendEntries", json!({ "Term": 0 }), Some(json!({ "Term": 1, "Success": false })))), "an append with the term 0", Some(0)),
+    (|tap| { tap.apply(1); tap.add(1, "crash", json!({})) }, "has never saved its state", Some(1)),
     (|tap| tap.each_term(|tap, term| tap.stand(0, term, true)), "has 3 of 3 votes in term 9, but sends no append", Some(0)),
     (|tap| tap.each_term(|tap, term| tap.stand(0, term, false)), "although no message shows a better log or another vote", Some(1)),
     (|tap| tap.each_term(|tap, term| (0..3).for_each(|part| tap.stand(part, term, false))), "in 9 terms, several nodes stand at once", None),

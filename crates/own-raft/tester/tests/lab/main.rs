@@ -1,6 +1,5 @@
 //! Tests recordings of a lab with orders of events that only a race produces, and with each kind of stall.
 
-#[path = "lab/stalls.rs"]
 mod stalls;
 
 use tester::LabTest;
