@@ -60,7 +60,7 @@ fn an_operator_drops_a_folder_reads_why_the_leader_changed_and_sends_a_link() {
         assert_eq!(page.eval(fetched), 0, "a visitor fetches the viewer only to use it");
         page.drop_files(&[&sample("etcd-json")]);
         says(page, HEADLINE, "n2 leads term 3");
-        says(page, HEADLINE, "n3 has probably crashed");
+        says(page, HEADLINE, "n3 went down");
         says(page, CHOSEN_LINE, "became leader at term 3");
         page.click("#own-raft .warnings .source");
         says(page, CHOSEN_LINE, "lost TCP streaming connection");

@@ -28,7 +28,7 @@ const AFTER_HELP: &str = "Formats, recognised behind any prefix:
   any other  with patterns, which are guessed if you give none
 
 Examples:
-  ftq check n1.log n2.log n3.log       who leads, or since when nobody does
+  ftq check n1.log n2.log n3.log       who led when, and what the lines complain of
   ftq check logs/ --open               the same on the page
   journalctl -u etcd | ftq check -     reads standard input
   ftq check out.log --save-patterns my.patterns

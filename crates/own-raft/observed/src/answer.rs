@@ -1,5 +1,6 @@
 //! Chooses what a person reads first about a run, in the terminal and on the page.
 
+use crate::complaint::Level;
 use crate::ending::{Ending, Statement};
 use crate::event::Kind;
 use crate::reigns::Reign;
@@ -9,7 +10,7 @@ use crate::verdict::{Guarantee, Judgement, Verdict, WrongStep};
 /// The short answer about a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The first wrong step or violation, or a stall, or the failure of a test, or else the state at the end of the lines.
+    /// The first wrong step or violation, a panic, a stall, or the failure of a test, or else the state at the end of the lines.
     pub headline: String,
     /// The sentences after it.
     pub summary: String,
@@ -31,6 +32,9 @@ impl Answer {
             Some(name) => format!("The guarantee “{name}” may be broken: see below."),
             None if judgements.iter().any(|it| it.verdict == Verdict::Held) => {
                 "No guarantee is broken in what these files show.".to_owned()
+            }
+            None if run.evidence.is_guessed => {
+                "No guarantee is judged, because the patterns are only guessed.".to_owned()
             }
             None => "These files are not enough to judge any guarantee.".to_owned(),
         };
@@ -83,6 +87,14 @@ impl Answer {
                     .chain([verdict])
                     .chain(calls.map(|it| it.text.clone())),
             );
+        }
+        if let Some(panic) = run
+            .complaints
+            .first()
+            .filter(|it| it.level == Level::Panic && broken.is_none())
+        {
+            let (name, text) = (panic.files.join(", "), &panic.text);
+            sentences.insert(0, format!("“{name}” has a fatal line: “{text}”"));
         }
         Answer {
             headline: sentences.remove(0),

@@ -66,6 +66,11 @@ pub fn judge(run: &Run) -> Vec<Judgement> {
             text: "The readable lines agree with it, but others are unreadable.".to_owned(),
             ..judgement
         },
+        Verdict::Held if run.evidence.is_guessed => Judgement {
+            verdict: Verdict::Unknown,
+            text: "The patterns are only guessed. As they read the lines, nothing contradicts it.".to_owned(),
+            ..judgement
+        },
         _ => judgement,
     };
     Observable::ALL.map(judge).map(doubt).into()

@@ -53,9 +53,19 @@ impl Ending {
             (Some(Leader::Named(named)), None) => {
                 let before = reigns
                     .last()
-                    .filter(|it| it.ended.is_some())
+                    .filter(|it| it.ended.is_some() && !run.evidence.is_guessed)
                     .map(|it| end_of_last(run, it).0);
                 [named.sentence(run)].into_iter().chain(before).collect()
+            }
+            (None, None)
+                if run.nodes.is_empty()
+                    && !run.evidence.is_guessed
+                    && run.events.iter().all(|it| matches!(it.kind, Kind::Note(_))) =>
+            {
+                vec![format!(
+                    "These are lines of {name}, without an election.",
+                    name = run.format
+                )]
             }
             (None, None) => {
                 let worst = details
@@ -81,22 +91,17 @@ fn with_leader(run: &Run, last: &Reign, reigns: &[Reign]) -> Vec<String> {
     let (name, at) = (run.name(last.node), run.clock.text(last.from_us));
     let event = &run.events[last.event];
     let shows_election = !event.is_inferred && event.node == Some(last.node);
-    // Many candidates print their term before they raise it.
-    let mut term = last.term;
-    let earlier_term = term.take_if(|_| event.is_inferred && run.evidence.is_guessed);
-    let mut sentences = vec![match (term, shows_election) {
+    let mut sentences = vec![match (last.term, shows_election) {
         (Some(term), true) => format!("{name} leads term {term}, since {at}."),
         (Some(term), false) => format!("{name} leads term {term}, at least since {at}."),
         (None, true) => format!("{name} is the leader, since {at}."),
         (None, false) => format!("{name} is the leader, at least since {at}."),
     }];
-    sentences
-        .extend(earlier_term.map(|term| format!("That line names no term. The latest one before it is term {term}.")));
     let highest = run.events[last.event..].iter().filter_map(|event| event.term).max();
     if let Some(term) = highest.filter(|_| last.term.is_some() && highest > last.term) {
         sentences.push(format!("But later lines reach term {term}, and show no leader of it."));
     }
-    if reigns.len() > 1 {
+    if (reigns.len() > 1 || last.reason_event.is_some()) && !last.reason.is_empty() {
         sentences.push(last.reason.clone());
         sentences.extend(last.leaderless.map(|it| it.sentence()));
     }
@@ -116,8 +121,8 @@ fn without_leader(run: &Run, state: &Leadership<'_>, lost: usize) -> Vec<String>
         true => format!("In these lines, nobody has led for {time}, since {at}."),
     };
     let before = state.last.as_ref().map(|leader| match leader {
-        Leader::Proven(reign) => end_of_last(run, reign).0,
-        Leader::Named(named) => format!("The last leader that they name is {}.", run.name(named.node)),
+        Leader::Proven(reign) if !run.evidence.is_guessed => end_of_last(run, reign).0,
+        leader => format!("The last leader that they name is {}.", run.name(leader.node())),
     });
     [headline].into_iter().chain(before).collect()
 }

@@ -196,6 +196,8 @@ pub enum Trouble {
     Rejects(Node, Objection),
     /// This node has refused its vote.
     RejectedBy(Node),
+    /// This node has not answered its request for a vote.
+    NoAnswer(Node),
     /// The node does not count itself as a voter, so it starts no election.
     NoVoter,
     /// A peer belongs to another cluster.
@@ -321,7 +323,7 @@ impl Event {
             Kind::Led(node, _)
             | Kind::Names(node, _)
             | Kind::Trouble(Trouble::Unreachable(Some(node)) | Trouble::NoLeader(Some(node)), _)
-            | Kind::Trouble(Trouble::Rejects(node, _) | Trouble::RejectedBy(node), _)
+            | Kind::Trouble(Trouble::Rejects(node, _) | Trouble::RejectedBy(node) | Trouble::NoAnswer(node), _)
             | Kind::Cause(Cause::HandsOverTo(node) | Cause::TakesOverFrom(node) | Cause::HigherTerm(node, _)) => {
                 visit(node)
             }

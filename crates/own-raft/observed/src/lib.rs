@@ -15,6 +15,7 @@ mod answer;
 mod builder;
 mod check;
 mod clock;
+mod complaint;
 mod ending;
 mod event;
 mod history;
@@ -29,6 +30,7 @@ pub use answer::{Answer, failures, violation};
 pub use builder::{Builder, EVENTS_MAX, NODES_MAX, TooLarge};
 pub use check::{judge, stall, wrong_step};
 pub use clock::{Clock, duration};
+pub use complaint::{Complaint, Level};
 pub use ending::Statement;
 pub use event::{
     Append, Cause, Entry, Event, Kind, Message, MessageKind, Node, Objection, Position, Role, Text, Trouble, Vote,

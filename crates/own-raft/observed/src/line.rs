@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 /// A line of one of the files.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Line {
     /// The position of the file among all files, from 0.
     pub file: u32,

@@ -12,6 +12,9 @@ pub(crate) const WARNINGS_US: i64 = 30_000_000;
 /// How long before a leader's end a line can give the reason for it.
 const CAUSE_US: i64 = 5_000_000;
 
+/// The clocks of two servers seldom differ by more.
+const CLOCKS_US: i64 = 100_000;
+
 /// The time in which a node led a term.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reign {
@@ -27,7 +30,7 @@ pub struct Reign {
     pub until_us: i64,
     /// The time without a leader before it.
     pub leaderless: Option<Leaderless>,
-    /// Why the leader changed, in whole sentences.
+    /// Why the leader changed, in whole sentences. It is empty if the lines were read by a guess.
     pub reason: String,
     /// The position of the event that gives this reason.
     pub reason_event: Option<usize>,
@@ -123,11 +126,35 @@ pub fn reigns(run: &Run) -> Vec<Reign> {
                 since_us = since_us.min(old.until_us);
             }
             None if is_new_history => reign.reason = "This is the first leader of a new history.".to_owned(),
-            None => reign.reason = "This is the first leader that the files show.".to_owned(),
+            None => (reign.reason, reign.reason_event) = first_reason(run, reign),
+        }
+        if run.evidence.is_guessed {
+            (reign.reason, reign.reason_event, reign.leaderless) = Default::default();
+            continue;
         }
         reign.warnings = warnings(run, first..reign.event, since_us - WARNINGS_US);
     }
     spans
+}
+
+/// Returns what is known of the time before the first leader: its own lines may say from whom it has taken over.
+fn first_reason(run: &Run, reign: &Reign) -> (String, Option<usize>) {
+    let recent = (0..reign.event)
+        .rev()
+        .take_while(|position| reign.from_us - run.events[*position].at_us <= CAUSE_US);
+    let handover = recent
+        .filter(|position| run.events[*position].node == Some(reign.node))
+        .find_map(|position| {
+            let Kind::Cause(Cause::TakesOverFrom(old)) = run.events[position].kind else {
+                return None;
+            };
+            let name = run.name(old);
+            Some((
+                format!("{name} handed the leadership over to {}.", run.name(reign.node)),
+                Some(position),
+            ))
+        });
+    handover.unwrap_or_else(|| ("This is the first leader that the files show.".to_owned(), None))
 }
 
 /// Returns how the last reign has ended, with the position of the event that says so.
@@ -267,19 +294,34 @@ fn explain(run: &Run, old: &mut Reign, own: &[usize], new: &mut Reign) {
         None if own.is_empty() => (format!("The log of the previous leader, {name}, is missing."), None),
         None if is_silent => {
             let since = run.clock.text(run.events[last].at_us);
-            match after.first() {
+            let (text, event) = match after.first() {
                 Some(start) => {
                     let again = run.clock.text(run.events[*start].at_us);
                     let text = format!(
-                        "{name} has probably crashed: its last recognised line is at {since}, and it starts again at {again}."
+                        "{name} went down, and no recognised line says why: its last one is at {since}, and it starts again at {again}."
                     );
-                    (text, Some(*start))
+                    (text, *start)
                 }
                 None => (
-                    format!("{name} may have crashed or lost its connection: its last recognised line is at {since}."),
-                    Some(last),
+                    format!("{name} fell silent, and no recognised line says why: its last one is at {since}."),
+                    last,
                 ),
-            }
+            };
+            // If nobody has missed it, it may have restarted its Raft on purpose, as Vault does when it is set up.
+            let is_missed = first_sign(&run.events[last..new.event], old.node, true).is_some();
+            (
+                if is_missed {
+                    text + " A crash leaves no line."
+                } else {
+                    text
+                },
+                Some(event),
+            )
+        }
+        None if let Some(end) =
+            ended.filter(|end| run.events[*end].at_us - new.from_us <= CLOCKS_US && !is_start(*end)) =>
+        {
+            (format!("{name} stepped down, and its lines do not say why."), Some(end))
         }
         None => (
             format!("{name} had not stepped down. The others elected a leader without it."),

@@ -1,6 +1,9 @@
 //! An observed run: its nodes, events and calls, and how far they can be trusted.
 
+use std::rc::Rc;
+
 use crate::clock::Clock;
+use crate::complaint::Complaint;
 use crate::event::{Cause, Event, Kind, Message, MessageKind, Node, Role, Trouble};
 use crate::history::Call;
 
@@ -21,6 +24,8 @@ pub struct Run {
     pub clock: Clock,
     /// What the files are known to contain.
     pub evidence: Evidence,
+    /// The warnings and errors in its files, the worst first. The runs of the same files share them.
+    pub complaints: Rc<[Complaint]>,
     /// Sentences about how the files were read.
     pub notices: Vec<String>,
     pub(crate) span: (i64, i64),
@@ -133,6 +138,7 @@ impl Run {
             Trouble::NoLeader(_) => "knows no leader",
             Trouble::Rejects(peer, _) => return format!("refuses its vote to {name}", name = self.name(peer)),
             Trouble::RejectedBy(peer) => return format!("gets no vote from {name}", name = self.name(peer)),
+            Trouble::NoAnswer(peer) => return format!("gets no answer from {name}", name = self.name(peer)),
             Trouble::NoVoter => "is no voter",
             Trouble::OtherCluster => "meets a node of another cluster",
         };

@@ -110,6 +110,7 @@ pub(crate) enum Notice<'a> {
     NoLeaderLine,
     MoreLeaders,
     MixedRuns,
+    OfCourse,
     ShortenedLogs,
     /// The number of nodes without a file, and the number of all nodes.
     MissingLogs(usize, usize),
@@ -145,7 +146,8 @@ impl Notice<'_> {
             Notice::NoNodes => "The nodes cannot be told apart in these lines, so no leader is known.".to_owned(),
             Notice::NoLeaderLine => "The guessed patterns find no line in which a node becomes the leader.".to_owned(),
             Notice::MoreLeaders => "The guessed patterns may miss leaders: other lines also look like a won election.".to_owned(),
-            Notice::MixedRuns => "These lines may mix several runs, or the guess is wrong: a node leads a term after a later one.".to_owned(),
+            Notice::MixedRuns => "These lines probably have several runs, or the guess is wrong: nodes return to earlier terms.".to_owned(),
+            Notice::OfCourse => "This is a test of the Raft lab. “ftq lab” records its RPCs, and needs no debug lines and no guess.".to_owned(),
             Notice::ShortenedLogs => "A snapshot seems to shorten the printed logs. They are not read from there on, because their first index is unknown.".to_owned(),
             Notice::Guessed => {
                 "These files have no known format. The patterns that read them are guessed, and may be wrong."

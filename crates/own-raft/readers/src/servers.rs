@@ -4,6 +4,7 @@
 
 mod clocks;
 mod cluster;
+mod complaints;
 mod etcd;
 mod hashicorp;
 mod implied;
@@ -13,8 +14,9 @@ mod systems;
 mod tikv;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
-use observed::{Kind, Line, Run, Trouble};
+use observed::{Builder, Complaint, Kind, Level, Line, Run, Trouble};
 
 use crate::files::File;
 use crate::names::{rotations, short_names};
@@ -23,6 +25,7 @@ use crate::scan::{END_LINES, Scan, check_events, drop_if_cut, step_us};
 use crate::timestamp::{self, Timestamp};
 use crate::values::{after, shortened, word};
 use cluster::{Cluster, Group, Reader, Sentence};
+use complaints::Complaints;
 use systems::Found;
 pub(crate) use systems::{declined, recognises};
 
@@ -52,19 +55,38 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
     // For each log, the last unknown line about leaders that no role or leader follows.
     let mut unread = BTreeMap::new();
     let mut parts = Vec::new();
+    let mut complaints: BTreeMap<u32, Complaints> = BTreeMap::new();
     for log in rotations(scan.files, files) {
         let has = ["pre-vot", "newRaft"].map(|word| log.iter().any(|part| scan.file(*part).text().contains(word)));
         parts.extend(log.iter().map(|part| (*part, log[log.len() - 1], has)));
     }
+    let log_of = BTreeMap::from_iter(parts.iter().map(|(part, newest, _)| (*part, *newest)));
+    let logs = Vec::from_iter(BTreeSet::from_iter(log_of.values().copied()));
+    let log_names = BTreeMap::from_iter(logs.iter().copied().zip(short_names(scan.files, &logs)));
     for (number, newest, [has_pre_vote, has_starts]) in parts {
         let file = scan.file(number);
         let mut previous: Option<Timestamp> = None;
         let (width, year) = (file.cut_width(), year_of(file));
-        let mut left = file.lines();
+        let (mut left, mut has_panicked) = (file.lines(), false);
         scan.each_line_by_age(number, is_newest_first(file), |line, text| {
             left -= 1;
+            let complaint = complaints::read(text);
+            let is_quoted = complaint.is_some();
+            if let Some(complaint) = complaint {
+                let time = timestamp::first(text).map(|(_, time)| time.in_year(year)).or(previous);
+                let (tag, at_us) = (tag_of(text), time.map(|time| time.at_us));
+                if complaint.0 == Level::Panic {
+                    has_panicked = true;
+                    for (_, cluster) in clusters.iter_mut().filter(|((_, group), _)| *group == Group::Only) {
+                        cluster.stop(newest, tag, at_us.unwrap_or(step_us(line)), line);
+                    }
+                }
+                let name = if tag.is_empty() { &log_names[&newest] } else { tag };
+                complaints.entry(newest).or_default().add(complaint, name, line, at_us);
+            }
             let mut note_unread = || {
-                if left < END_LINES && may_concern_leader(text) {
+                // The stack of a panic has many such words.
+                if left < END_LINES && !is_quoted && !has_panicked && may_concern_leader(text) {
                     unread.insert(
                         newest,
                         (line, Notice::UnreadEnd(&file.name, line.number, shortened(text)).text()),
@@ -120,6 +142,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                 .any(|it| matches!(it.kind, Kind::Role(_) | Kind::Names(..)))
             {
                 unread.remove(&newest);
+                has_panicked = false;
             }
             events += cluster.builder.run.events.len() - first;
             check_events(events)?;
@@ -136,9 +159,26 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
         cluster.builder.run.evidence.has_starts = READERS[system].shows_starts;
         runs.extend(cluster.finish()?);
     }
+    if runs.iter().all(|run| run.events.is_empty())
+        && let Some(run) = without_election(scan, files)?
+    {
+        runs = vec![run];
+    }
     let is_alone = runs.len() == 1;
+    let mut of_logs: BTreeMap<BTreeSet<u32>, Rc<[Complaint]>> = BTreeMap::new();
     for run in &mut runs {
         let files = BTreeSet::from_iter(run.events.iter().map(|event| event.line.file));
+        let own_logs = log_of.iter().filter(|(part, _)| is_alone || files.contains(part));
+        let shared = of_logs
+            .entry(own_logs.map(|(_, log)| *log).collect())
+            .or_insert_with_key(|logs| {
+                let mut all = Complaints::default();
+                logs.iter()
+                    .filter_map(|log| complaints.get(log))
+                    .for_each(|it| all.absorb(it));
+                all.sorted().into()
+            });
+        run.complaints = shared.clone();
         let own = unread
             .values()
             .filter(|(line, _)| is_alone || files.contains(&line.file));
@@ -146,6 +186,22 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
             .extend(own.take(UNREAD_MAX).map(|(_, notice)| notice.clone()));
     }
     Ok(runs)
+}
+
+/// Returns a run for logs in which no line is about Raft. It has one mark: the first line that shows their system.
+fn without_election(scan: &Scan<'_>, files: &[u32]) -> Result<Option<Run>, Problem> {
+    let first = files.iter().find_map(|file| {
+        let mut lines = (1..).zip(scan.file(*file).text().lines());
+        lines.find_map(|(number, text)| Some((Line { file: *file, number }, text, systems::writer_of(text)?)))
+    });
+    let Some((line, text, system)) = first else {
+        return Ok(None);
+    };
+    let (mut builder, time) = (Builder::new(system, ""), timestamp::first(text).map(|(_, time)| time));
+    builder.run.clock = time.map_or(builder.run.clock, |time| time.clock);
+    let note = Kind::Note(builder.text(shortened(text)));
+    builder.push(time.map_or(step_us(line), |time| time.at_us), line, None, None, note);
+    Ok(Some(builder.finish()?))
 }
 
 fn may_concern_leader(line: &str) -> bool {

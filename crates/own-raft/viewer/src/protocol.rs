@@ -102,6 +102,8 @@ pub struct Report {
     pub notices: Vec<String>,
     /// The failed elections, the warnings, and what the lines cannot tell.
     pub details: Vec<Item>,
+    /// The warnings and errors of servers: the level, how often and where, and the last line with its message.
+    pub complaints: Vec<(String, String, (Source, String))>,
     /// The first step that no correct Raft takes.
     pub wrong_step: Option<ShownStep>,
     /// Where progress stops. It has no rule.

@@ -88,6 +88,10 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
                 .map(|line| (source(finding.at_us, *line), quoted(*line))),
         )
     };
+    report.complaints = Vec::from_iter(run.complaints.iter().take(ITEMS_MAX).map(|it| {
+        let quote = (source(it.at_us.unwrap_or(run.span().0), it.line), it.text.clone());
+        (it.level.name().to_owned(), it.extent(), quote)
+    }));
     let answer = Answer::of(run, reigns, judgements, wrong_step.as_ref());
     (report.headline, report.summary) = (answer.headline, answer.summary);
     report.details = Vec::from_iter(answer.details.into_iter().map(|it| Item {

@@ -193,12 +193,17 @@ impl Session {
                 if let Gesture::Resize(width) = gesture {
                     self.width = width;
                 }
-                if let Gesture::Go(_) = gesture {
-                    self.shown_line = None;
-                }
                 self.panels[side as usize]
                     .iter_mut()
                     .for_each(|panel| panel.apply(gesture));
+                if let Gesture::Go(place) = gesture {
+                    self.shown_line = None;
+                    // A complaint can have no mark on the timeline.
+                    let lines = self.lines(place.line).filter(|_| self.selected_line().is_none());
+                    let selected = Some(place.line);
+                    self.responses
+                        .extend(lines.map(|lines| Response::Lines(Lines { selected, ..lines })));
+                }
                 self.is_stale[side as usize] = true;
             }
             Request::Lines(line) => self.responses.extend(self.lines(line).map(Response::Lines)),

@@ -63,7 +63,7 @@ fn the_first_answer_says_why_the_leader_changed_and_each_mark_has_its_line() {
         "{}",
         first.report.headline
     );
-    assert!(first.report.summary.starts_with("n3 has probably crashed"));
+    assert!(first.report.summary.starts_with("n3 went down"));
     assert!(first.line().contains("became leader at term 3"));
     assert_eq!(
         (first.frame.columns.join(", "), first.frame.indexes),

@@ -1,6 +1,8 @@
 //! Writes what is known about runs as JSON.
 
-use observed::{Line, Observable, Stall, Verdict};
+use std::collections::HashSet;
+
+use observed::{Judgement, Line, Observable, Stall, Verdict};
 use readers::Files;
 use serde_json::{Value, json};
 
@@ -49,12 +51,12 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
             })
         })
     });
-    // Of several runs, the first with the weightiest verdict stands for all.
+    // Of several runs, the first with the weightiest verdict stands for all. A suspicion weighs more than a guarantee that has held.
     let guarantees = (0..Observable::ALL.len()).filter_map(|number| {
-        let worst = runs
-            .iter()
-            .rev()
-            .max_by_key(|run| (run.judgements[number].verdict, run.judgements[number].finding.is_some()))?;
+        let worst = runs.iter().rev().max_by_key(|run| {
+            let Judgement { verdict, finding, .. } = &run.judgements[number];
+            (*verdict == Verdict::Broken, finding.is_some(), *verdict)
+        })?;
         let (judgement, run) = (&worst.judgements[number], &worst.run);
         let mut value =
             json!({ "name": judgement.guarantee.name(), "verdict": judgement.verdict, "text": judgement.text });
@@ -113,7 +115,23 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
             "notices": run.notices,
         })
     });
+    let mut quoted = HashSet::new();
+    let complaints = runs
+        .iter()
+        .flat_map(|Judged { run, .. }| run.complaints.iter().map(move |it| (run, it)));
+    let complaints = complaints.filter(|(_, it)| quoted.insert(it.line)).map(|(run, it)| {
+        json!({
+            "level": it.level.name(),
+            "text": it.text,
+            "count": it.count,
+            "files": it.files,
+            "at": it.at_us.map(|at_us| run.clock.text(at_us)),
+            "at_us": it.at_us,
+            "place": line(it.line),
+        })
+    });
     json!({
+        "complaints": complaints.collect::<Vec<_>>(),
         "leaders": leaders.collect::<Vec<_>>(),
         "named_leaders": named.collect::<Vec<_>>(),
         "guarantees": guarantees.chain(violations).collect::<Vec<_>>(),

@@ -13,6 +13,8 @@ use crate::out::counted;
 const RUNS_MAX: usize = 10;
 const LEADERS_MAX: usize = 40;
 const WARNINGS_MAX: usize = 8;
+/// The most kinds of complaints.
+const COMPLAINTS_MAX: usize = 8;
 /// The most letters of a quoted line.
 const QUOTE_MAX: usize = 300;
 
@@ -66,7 +68,11 @@ impl<'a> Judged<'a> {
             .iter()
             .map(|it| it.verdict)
             .chain(self.violation.iter().map(|_| Verdict::Broken));
-        verdicts.max().unwrap_or(Verdict::Unknown)
+        let is_suspected = self.judgements.iter().any(|it| it.finding.is_some());
+        verdicts
+            .max()
+            .filter(|worst| *worst == Verdict::Broken || !is_suspected)
+            .unwrap_or(Verdict::Unknown)
     }
 }
 
@@ -88,9 +94,12 @@ pub(super) fn text(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> St
     let is_shown = |(number, run): &(usize, &Judged<'_>)| *number < RUNS_MAX || run.has_fault();
     let mut shown: Vec<_> = runs.iter().enumerate().filter(is_shown).collect();
     shown.sort_by_key(|(_, run)| !run.has_fault());
+    let mut quoted = None;
     for (_, judged) in &shown {
         lines.extend((!lines.is_empty()).then(|| "\n".to_owned()));
-        describe(judged, files, &mut lines);
+        // The regions of one store have the same files.
+        let is_new = quoted.replace(&judged.run.complaints) != Some(&judged.run.complaints);
+        describe(judged, files, is_new, &mut lines);
     }
     if shown.len() < runs.len() {
         lines.push(format!(
@@ -102,7 +111,7 @@ pub(super) fn text(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> St
     printable(&(lines.join("\n") + "\n"))
 }
 
-fn describe(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) {
+fn describe(judged: &Judged<'_>, files: &Files, quotes_complaints: bool, lines: &mut Vec<String>) {
     let Judged { run, answer, .. } = judged;
     let title = if run.title.is_empty() {
         String::new()
@@ -119,10 +128,31 @@ fn describe(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) {
         let place = detail.event.map(|at| reference(files, run.events[at].line));
         lines.push(format!("  {}{}", detail.text, place.unwrap_or_default()));
     }
+    if quotes_complaints {
+        describe_complaints(run, files, lines);
+    }
     describe_leaders(judged, files, lines);
     lines.push(String::new());
     describe_rest(judged, lines);
     describe_files(judged, lines);
+}
+
+fn describe_complaints(run: &Run, files: &Files, lines: &mut Vec<String>) {
+    lines.extend((!run.complaints.is_empty()).then(|| "\nThe lines complain of:".to_owned()));
+    for complaint in run.complaints.iter().take(COMPLAINTS_MAX) {
+        let at = complaint
+            .at_us
+            .map(|at_us| format!(", last at {}", run.clock.text(at_us)));
+        let (level, extent) = (complaint.level.name(), complaint.extent());
+        lines.push(format!(
+            "  {level}, {extent}{}{}",
+            at.unwrap_or_default(),
+            reference(files, complaint.line)
+        ));
+        lines.push(format!("      {}", complaint.text));
+    }
+    let more = run.complaints.len().saturating_sub(COMPLAINTS_MAX);
+    lines.extend((more > 0).then(|| format!("  {}; --json lists all", counted(more as u64, "more kind"))));
 }
 
 fn describe_files(judged: &Judged<'_>, lines: &mut Vec<String>) {
@@ -162,14 +192,10 @@ fn describe_leaders(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>)
             "  {at}  {name} leads {term}{}",
             see(run.events[reign.event].line)
         ));
-        lines.push(format!(
-            "      {}{}",
-            reign.reason,
-            reign
-                .reason_event
-                .map(|it| see(run.events[it].line))
-                .unwrap_or_default()
-        ));
+        let source = reign.reason_event.map(|it| see(run.events[it].line));
+        lines.extend(
+            (!reign.reason.is_empty()).then(|| format!("      {}{}", reign.reason, source.unwrap_or_default())),
+        );
         lines.extend(
             reign
                 .leaderless

@@ -7,6 +7,9 @@ use crate::run::Run;
 /// A follower without a leader stands within this time, and then writes a line. Consul's election timeout is up to 10 s.
 const TIMEOUT_US: i64 = 15_000_000;
 
+/// A node that runs notices a broken connection within this time, and then writes a line.
+const SILENCE_US: i64 = 2_000_000;
+
 pub(super) enum Leader<'a> {
     Proven(&'a Reign),
     Named(NamedLeader),
@@ -52,6 +55,8 @@ pub(super) struct Leadership<'a> {
 struct Witness {
     /// The time of the last of all its lines.
     last_us: Option<i64>,
+    /// When another node last said that it cannot reach this one.
+    missed_us: Option<i64>,
     role: Option<Role>,
     /// The first and the last of the signs that it misses a leader.
     signs: Option<(usize, usize)>,
@@ -103,6 +108,9 @@ impl<'a> Leadership<'a> {
                 .node
                 .iter()
                 .for_each(|node| witnesses[node.index()].last_us = Some(event.at_us));
+            if let Kind::Trouble(Trouble::Unreachable(Some(peer)) | Trouble::NoAnswer(peer), _) = event.kind {
+                witnesses[peer.index()].missed_us = Some(event.at_us);
+            }
         }
         let (mut last, mut previous): (Option<Leader<'a>>, _) = (None, first);
         let mut reigns = reigns.iter().peekable();
@@ -144,7 +152,14 @@ impl<'a> Leadership<'a> {
             // A single node can miss a leader that still serves the others.
             Some(leader) => {
                 let own_us = witnesses[leader.node().index()].last_us;
-                let others = speakers - usize::from(own_us.is_some());
+                // A follower that only a cut separates from the others goes on writing. One that is dead testifies to nothing.
+                let is_content = |(node, it): (usize, &Witness)| {
+                    let is_dead = it
+                        .last_us
+                        .is_some_and(|last_us| it.missed_us > Some(last_us.saturating_add(SILENCE_US)));
+                    node != leader.node().index() && it.last_us.is_some() && !is_dead
+                };
+                let others = witnesses.iter().enumerate().filter(|it| is_content(*it)).count();
                 first_sign.filter(|sign| 2 * missing.len() > others && own_us < Some(run.events[*sign].at_us))
             }
             // A guess may only have missed the lines of leaders.

@@ -45,7 +45,9 @@ pub(super) fn sum_up(run: &Run, reigns: &[Reign], first: usize, since_us: i64) -
                 Trouble::Rejects(std::mem::replace(&mut node, voter), Objection::Unknown),
                 None,
             ),
-            Trouble::Unreachable(Some(_)) | Trouble::NoLeader(_) | Trouble::Rejects(..) => (trouble, None),
+            Trouble::Unreachable(Some(_)) | Trouble::NoLeader(_) | Trouble::Rejects(..) | Trouble::NoAnswer(_) => {
+                (trouble, None)
+            }
             _ => (trouble, event.node),
         };
         let group = groups.entry(key).or_default();
@@ -91,6 +93,7 @@ fn sentence(run: &Run, name: &str, trouble: Trouble) -> Option<String> {
         Trouble::Shutdown => format!("{name} was told to shut down."),
         Trouble::NoLeader(Some(leader)) => format!("{} stopped being the leader for {name}.", run.name(leader)),
         Trouble::Rejects(candidate, objection) => rejection(run.name(candidate), objection),
+        Trouble::NoAnswer(peer) => format!("{} has not answered a request of {name} for its vote.", run.name(peer)),
         Trouble::NoVoter => format!("{name} did not count itself as a member that votes."),
         Trouble::OtherCluster => format!("{name} met a node that belongs to another cluster."),
         Trouble::NoHeartbeat | Trouble::NoLeader(None) | Trouble::RejectedBy(_) => return None,

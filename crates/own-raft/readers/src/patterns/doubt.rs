@@ -1,6 +1,6 @@
 //! Says what a guess has not found, so that nobody takes its silence for an answer.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use observed::{Kind, Role, Run};
 
@@ -21,8 +21,27 @@ pub struct Doubt {
     pub offers: Vec<Offer>,
 }
 
-/// Reports whether a node leads a term after it has led a later one.
+/// Reports whether a node leads a term after it has led a later one, or half of the nodes return to an earlier term.
 fn is_mixed(run: &Run) -> bool {
+    leads_earlier_term(run) || most_return(run)
+}
+
+fn most_return(run: &Run) -> bool {
+    let (mut highest, mut returned) = (HashMap::new(), HashSet::new());
+    for event in run
+        .events
+        .iter()
+        .filter(|event| matches!(event.kind, Kind::Role(_)) && event.term.is_some())
+    {
+        let known = highest.entry(event.node).or_insert(event.term);
+        returned.extend((event.term < *known).then_some(event.node));
+        *known = event.term.max(*known);
+    }
+    // The nodes of an earlier test can still print, which has a notice of its own.
+    !run.title.contains("Test (") && returned.len() > 1 && 2 * returned.len() >= highest.len()
+}
+
+fn leads_earlier_term(run: &Run) -> bool {
     let mut terms = HashMap::new();
     let mut leaders = run
         .events

@@ -43,8 +43,6 @@ struct Section {
     passed: usize,
     /// The node of the latest line of a leader.
     leader: Option<Node>,
-    /// The leader before it, until its next line shows that it has not crashed.
-    rival: Option<Node>,
     /// The number of the last line since then that may end its reign: it has a role but no node, or no pattern reads it.
     doubtful: Option<u32>,
     /// The number of events before the line `... Passed`.
@@ -85,7 +83,6 @@ impl Section {
             snapshots: Snapshots::default(),
             passed: 0,
             leader: None,
-            rival: None,
             doubtful: None,
             finished: None,
             falling: None,
@@ -289,6 +286,8 @@ fn finish(mut builder: Builder, patterns: &Patterns) -> Result<Run, Problem> {
     let run = &mut builder.run;
     run.evidence.is_guessed = patterns.is_guessed();
     run.notices
+        .extend(run.title.contains("Test (").then(|| Notice::OfCourse.text()));
+    run.notices
         .extend(patterns.is_guessed().then(|| Notice::Guessed.text()));
     Ok(builder.finish()?)
 }
@@ -334,18 +333,6 @@ impl Log<'_> {
         {
             section.doubtful = Some(line.number);
         }
-        let is_writer = |node: &mut Node| anywhere("node").or(self.name) == Some(builder.run.name(*node));
-        if let Some(rival) = section.rival.take_if(is_writer)
-            && happenings.is_empty()
-            && term.is_none()
-        {
-            let (note, at_us) = (
-                Kind::Note(builder.text(shortened(text))),
-                section.time_of(patterns, file, line),
-            );
-            section.builder.push(at_us, line, Some(rival), None, note);
-            return Some(Read::Added);
-        }
         if happenings.is_empty() && term.is_none() || happenings.iter().any(|(name, _)| *name == "ignore") {
             return None;
         }
@@ -369,10 +356,6 @@ impl Log<'_> {
         }
         if let Some((_, found)) = role.filter(|_| kinds.contains(&Kind::Role(Role::Leader))) {
             section.doubtful = None;
-            section.rival = section
-                .leader
-                .filter(|it| *it != node && patterns.is_guessed())
-                .or(section.rival);
             let is_change = section.leader.replace(node) != Some(node);
             let has_led = section
                 .previous
@@ -422,9 +405,8 @@ impl Log<'_> {
         };
         let is_in_doubt = |kind: &Kind| matches!(kind, Kind::Append(_)) && self.is_sorted && is_tied();
         for kind in said.0.iter().filter(|kind| !is_in_doubt(kind)).cloned() {
-            let is_inferred = term.is_none() && kind == Kind::Role(Role::Leader);
-            let term = if is_inferred { known_term } else { term };
-            let is_inferred = is_inferred || has_stepped_down && kind == Kind::Role(Role::Follower);
+            // A leader without a term keeps none: many candidates print theirs before they raise it.
+            let is_inferred = has_stepped_down && kind == Kind::Role(Role::Follower);
             section.builder.push(at_us, line, Some(node), term, kind).is_inferred = is_inferred;
         }
         section.previous.insert(node, said);

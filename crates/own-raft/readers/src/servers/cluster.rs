@@ -202,6 +202,17 @@ impl Cluster {
             .push(sentence.at_us, sentence.line, stream.node, term, kind);
     }
 
+    /// Notes that the process of a stream has ended, if the stream has one node.
+    pub(super) fn stop(&mut self, file: u32, tag: &str, at_us: i64, line: Line) {
+        let stream = self
+            .by_tag
+            .get(&(file, tag.to_owned()))
+            .map(|position| &self.streams[*position]);
+        if let Some(node) = stream.filter(|it| it.is_of_one_node()).and_then(|it| it.node) {
+            self.builder.push(at_us, line, Some(node), None, Kind::Stop);
+        }
+    }
+
     /// Adds the leader of each stream of one node that ends between a victory and the line of the new role.
     pub(super) fn add_last_winners(&mut self) {
         for stream in self.streams.iter().filter(|it| it.is_of_one_node()) {

@@ -62,6 +62,7 @@ const PHRASES: &[&str] = &[
     agent::JOINED,
     agent::CONSUL_SERVER,
     agent::NOMAD_SERVER,
+    agent::VAULT_ADDRESS,
 ];
 
 /// A candidate begins a new election after each timeout. So a line of a leader after a longer time is from another election.
@@ -93,6 +94,7 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         | agent::NO_LEADER => return agent::read(it, cluster),
         agent::ACQUIRED | agent::LOST => return agent::read_role(it, cluster),
         agent::JOINED | agent::CONSUL_SERVER | agent::NOMAD_SERVER => return agent::read_name(it, cluster),
+        agent::VAULT_ADDRESS => return agent::read_own_address(it, cluster),
         _ if !is_of_library(it.text) && !it.before.contains("raft") => return None,
         "initial configuration" => return read_start(it, cluster),
         "entering follower state" => {

@@ -59,6 +59,14 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         if text.starts_with("Election") && !cluster.elections.contains_key(&own) {
             cluster.push(it, None, Kind::Role(Role::Candidate));
         }
+        for voter in text
+            .split("VoterState(")
+            .filter(|it| it.contains("state=UNRECORDED"))
+            .filter_map(|it| number(it, "id"))
+        {
+            let voter = node(voter, cluster);
+            cluster.push(it, None, Trouble::NoAnswer(voter).into());
+        }
         Trouble::NoLeader(None).into()
     } else if text.contains("due to fetch timeout") {
         Trouble::NoHeartbeat.into()
@@ -114,6 +122,8 @@ fn read_transition(it: &Sentence<'_>, own: Node, states: &str, cluster: &mut Clu
     };
     match (leader_in(new), leader_in(old)) {
         _ if role == Role::Leader || new.starts_with("Resigned") => {}
+        // After a failed pre-vote, Kafka 4 returns to the leader that it knew, also if that is dead.
+        (Some(_), _) if old.starts_with("Prospective") && epoch_of(old) == Some(term) => {}
         (Some(leader), _) => cluster.push(it, None, Kind::Names(leader, Some(term))),
         (None, lost) if !new.starts_with("Follower") => cluster.push(it, None, Trouble::NoLeader(lost).into()),
         _ => {}

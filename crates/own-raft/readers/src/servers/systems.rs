@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 
-use super::{READERS, tikv};
+use super::{READERS, etcd, hashicorp, kraft, tikv};
 
 /// The systems that only patterns read, with words that only they write. A guess would misread them, or merge their groups.
 const DECLINED: [(&str, &[&str]); 4] = [
@@ -46,6 +46,29 @@ const DECLINED: [(&str, &[&str]); 4] = [
     ),
     // Without the lines of its Raft, which it writes only with `--debug`.
     ("NATS", &["JetStream cluster ", "] RAFT ["]),
+];
+
+/// What only the loggers of a system write.
+const LOGGERS: [(&str, &[&str]); 3] = [
+    (
+        etcd::READER.name,
+        &[
+            r#""caller":"etcdserver/"#,
+            r#""local-member-id":""#,
+            " | etcdserver: ",
+            " | rafthttp: ",
+        ],
+    ),
+    (
+        hashicorp::READER.name,
+        &[
+            " agent.server.raft: ",
+            " nomad.raft: ",
+            " storage.raft: ",
+            "[ERR] raft: Failed to ",
+        ],
+    ),
+    (kraft::READER.name, &["(org.apache.kafka.raft."]),
 ];
 
 /// The first known phrase of a line.
@@ -96,9 +119,18 @@ fn is_of_course(text: &str) -> bool {
 /// Reports whether a file is the log of a system that is read.
 pub(crate) fn recognises(text: &str) -> bool {
     !is_of_course(text)
-        && text
+        && (text
             .lines()
             .any(|line| find(line).is_some_and(|it| (READERS[it.system].is_its)(line, it.at)))
+            || writer_of(text).is_some())
+}
+
+/// Returns the name of the system whose logger has written a text, whatever the text is about.
+pub(super) fn writer_of(text: &str) -> Option<&'static str> {
+    let (name, _) = LOGGERS
+        .iter()
+        .find(|(_, marks)| marks.iter().any(|mark| text.contains(mark)))?;
+    Some(name)
 }
 
 /// Returns the name of the system that has written a file, if only patterns read it.

@@ -3,6 +3,8 @@
 mod folder;
 mod guess;
 mod histories;
+mod killed;
+mod modesty;
 mod outages;
 mod patterns;
 mod published;

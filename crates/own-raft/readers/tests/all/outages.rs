@@ -139,7 +139,7 @@ fn one_candidate_deposes_no_leader_but_all_others_do() {
     );
     assert_tells(
         &run("32 C became pre-candidate at term 2"),
-        &["In these lines, nobody has led for 2.0 s", "a may have crashed"],
+        &["In these lines, nobody has led for 2.0 s", "a fell silent"],
     );
 }
 

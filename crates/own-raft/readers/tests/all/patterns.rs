@@ -53,7 +53,7 @@ fn the_usual_wordings_are_guessed() {
     );
     let mixed = "2025/01/02 03:04:05.1 [Server 1] starting election, term 2\n2025/01/02 03:04:05.2 [Server 2] term 2: ok\n\
                  2025/01/02 03:04:05.3 [Server 1] Switching to leader\n";
-    assert_eq!(leaders(&run_of(&[("out.txt", mixed)])), "2 1");
+    assert_eq!(leaders(&run_of(&[("out.txt", mixed)])), "0 1");
 }
 
 #[test]

@@ -41,7 +41,7 @@ fn a_killed_leader_is_found_in_both_forms_of_etcd() {
         assert_eq!(with(&run, Verdict::Held), held);
         let second = observed::reigns(&run).remove(1);
         assert!(
-            second.reason.starts_with(&format!("{old} has probably crashed")),
+            second.reason.starts_with(&format!("{old} went down")),
             "{}",
             second.reason
         );

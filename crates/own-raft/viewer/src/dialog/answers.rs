@@ -30,9 +30,11 @@ pub(super) fn show(report: &Report) {
     let failures = el("ul.remarks").with(report.failures.iter().map(|it| item("li", it)));
     let guarantees = el("ul.guarantees").with(report.guarantees.iter().map(guarantee));
     let details = el("ul.remarks").with(report.details.iter().map(|it| item("li", it)));
+    let complaints = el("ul.remarks").with(report.complaints.iter().map(complaint));
     let mut sections = [
         (!report.details.is_empty()).then(|| section("At the end of the lines", [details])),
         (!report.leaders.is_empty() || !report.remarks.is_empty()).then(|| section("Who led when", [leaders, remarks])),
+        (!report.complaints.is_empty()).then(|| section("The lines complain of", [complaints])),
         (!report.failures.is_empty()).then(|| section("The tester reports", [failures])),
         (!report.guarantees.is_empty()).then(|| section("Guarantees, in what these files show", [guarantees])),
     ];
@@ -81,16 +83,23 @@ fn leader(leader: &Leader) -> El {
         list.label("aria-label", "Warnings before the election")
     });
     el(&hue)
-        .with([
-            el("p.num.dim").say(&leader.at),
-            item("p.title", &leader.title),
-            item("p", &leader.reason),
-        ])
+        .with([el("p.num.dim").say(&leader.at), item("p.title", &leader.title)])
+        .with((!leader.reason.text.is_empty()).then(|| item("p", &leader.reason)))
         .with(warnings)
 }
 
 fn quote((source, text): &(Source, String)) -> El {
     el("div.quote").with([visit(source)]).with(quotes::all(text))
+}
+
+fn complaint((level, extent, (source, text)): &(String, String, (Source, String))) -> El {
+    let head = el("p")
+        .with([el("b").say(level)])
+        .own(", ")
+        .say(extent)
+        .own(" ")
+        .with([visit(source)]);
+    el("li.quote").with([head, el("code").own(text)])
 }
 
 fn step(title: &str, tag: &str, step: &ShownStep) -> El {

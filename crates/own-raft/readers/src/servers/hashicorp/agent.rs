@@ -1,4 +1,4 @@
-//! Reads the lines that Consul and Nomad write around their Raft.
+//! Reads the lines that Consul, Nomad and Vault write around their Raft.
 
 use observed::{Cause, Kind, Role, Trouble};
 
@@ -18,6 +18,7 @@ pub(super) const LOST: &str = "cluster leadership lost";
 pub(super) const JOINED: &str = "serf: EventMemberJoin: ";
 pub(super) const CONSUL_SERVER: &str = "Adding LAN server";
 pub(super) const NOMAD_SERVER: &str = "adding server";
+pub(super) const VAULT_ADDRESS: &str = "serving cluster requests";
 
 /// A leader announces itself within this time after its election.
 const ANNOUNCEMENT_US: i64 = 1_000_000;
@@ -123,5 +124,14 @@ pub(super) fn read_name(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> 
     if cluster.builder.resolve(name) == name {
         cluster.builder.merge(name, node);
     }
+    Some(())
+}
+
+/// Notes the address of a Vault whose JSON names no writer. The other nodes know it by that address.
+pub(super) fn read_own_address(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
+    let host = field(it.after, "IP").filter(|host| is_json(it.text) && !["0.0.0.0", "::", ""].contains(host))?;
+    let (own, at) = (cluster.stream().node?, format!("{host}:{}", field(it.after, "Port")?));
+    let at = address(&at, cluster);
+    cluster.builder.merge(own, at);
     Some(())
 }

@@ -1,0 +1,126 @@
+//! Groups and counts the lines of level *warning* or worse. It quotes them, and concludes nothing.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
+use observed::{Complaint, Level, Line};
+use serde_json::{Map, Value};
+
+use crate::values::shortened;
+
+/// The most groups of one log. Beyond them, only a panic begins a new one.
+const GROUPS_MAX: usize = 1_000;
+
+/// How the levels are written. The first mark in a line counts, so the harmless levels are here, too.
+#[rustfmt::skip]
+const MARKS: [(Option<Level>, &[&str]); 4] = [
+    (None, &[
+        "[INFO]", "[INF]", "[DEBUG]", "[DBG]", "[TRACE]", "[TRC]", " INFO ", " INFO: ", " DEBUG ", " TRACE ", " I | ", " N | ", " D | ",
+        "level=info", "level=debug", r#"level":"info"#, r#"level":"debug"#, r#"level":"trace"#,
+    ]),
+    (Some(Level::Warning), &["[WARN]", "[WARNING]", "[WRN]", " WARN ", " WARN: ", " W | ", "level=warning", "level=warn", r#"level":"warn"#]),
+    (Some(Level::Error), &["[ERROR]", "[ERR]", " ERROR ", " ERROR: ", " E | ", "level=error", r#"level":"error"#]),
+    (Some(Level::Panic), &[
+        "[FATAL]", "[FTL]", "[PANIC]", " FATAL ", " C | ", "level=fatal", "level=panic", r#"level":"fatal"#, r#"level":"panic"#,
+        "panic: ", "fatal error: ", "' panicked at ",
+    ]),
+];
+
+/// Finds all marks. `.1` has the level of each.
+static ANY_MARK: LazyLock<(AhoCorasick, Vec<Option<Level>>)> = LazyLock::new(|| {
+    let all = || {
+        MARKS
+            .iter()
+            .flat_map(|(level, marks)| marks.iter().map(move |mark| (*level, *mark)))
+    };
+    let mut builder = AhoCorasick::builder();
+    builder
+        .kind(Some(AhoCorasickKind::DFA))
+        .match_kind(MatchKind::LeftmostLongest);
+    let searcher = builder.build(all().map(|(_, mark)| mark)).expect("the marks are short");
+    (searcher, all().map(|(level, _)| level).collect())
+});
+
+/// Returns the level of a line that complains, and its message with the reason.
+pub(super) fn read(line: &str) -> Option<(Level, String)> {
+    let mark = ANY_MARK.0.find(line)?;
+    let level = ANY_MARK.1[mark.pattern()]?;
+    let plain = || match &line[mark.range()] {
+        // These words are a part of the message.
+        "panic: " | "fatal error: " => &line[mark.start()..],
+        "' panicked at " => &line[mark.start() + 2..],
+        _ => &line[mark.end()..],
+    };
+    let text = of_json(line).unwrap_or_else(|| plain().to_owned());
+    Some((level, shortened(&text).to_owned()))
+}
+
+/// Returns the message of a line of JSON, and its reason.
+fn of_json(line: &str) -> Option<String> {
+    let object: Map<String, Value> = serde_json::from_str(&line[line.find("{\"")?..]).ok()?;
+    let text = |keys: &[&str]| keys.iter().find_map(|key| object.get(*key)?.as_str());
+    let message = text(&["msg", "@message", "message"])?;
+    Some(match text(&["error", "err", "reason", "cause"]) {
+        Some(reason) => format!("{message}: {reason}"),
+        None => message.to_owned(),
+    })
+}
+
+/// Returns a message without each word that has a digit. Go prints a panic twice: through its logger, and with the stack.
+fn shape(text: &str) -> String {
+    let words = text.split(|sign: char| !sign.is_alphanumeric());
+    let words = words.filter(|word| !word.is_empty() && !word.contains(|sign: char| sign.is_ascii_digit()));
+    Vec::from_iter(words.skip_while(|word| ["panic", "raft"].contains(word))).join(" ")
+}
+
+/// The complaints of one log, or of several.
+#[derive(Clone, Default)]
+pub(super) struct Complaints(HashMap<(Level, String), Complaint>);
+
+impl Complaints {
+    /// Adds the next line of a log.
+    pub(super) fn add(&mut self, (level, text): (Level, String), file: &str, line: Line, at_us: Option<i64>) {
+        let complaint = Complaint {
+            level,
+            count: 1,
+            files: vec![file.to_owned()],
+            line,
+            at_us,
+            text,
+        };
+        self.merge((level, shape(&complaint.text)), complaint);
+    }
+
+    /// Adds those of another log.
+    pub(super) fn absorb(&mut self, other: &Complaints) {
+        let mut all = Vec::from_iter(other.0.clone());
+        all.sort_by_key(|(_, it)| it.line);
+        all.into_iter().for_each(|(key, complaint)| self.merge(key, complaint));
+    }
+
+    fn merge(&mut self, key: (Level, String), mut new: Complaint) {
+        let has_room = self.0.len() < GROUPS_MAX || new.level == Level::Panic && self.0.len() < 2 * GROUPS_MAX;
+        if let Some(known) = self.0.get_mut(&key) {
+            let is_echo = new.level == Level::Panic
+                && new.line.file == known.line.file
+                && new.line.number.abs_diff(known.line.number) == 1;
+            known.count += if is_echo { 0 } else { new.count };
+            new.files.retain(|file| !known.files.contains(file));
+            known.files.append(&mut new.files);
+            if new.at_us >= known.at_us {
+                (known.text, known.line, known.at_us) = (new.text, new.line, new.at_us);
+            }
+        } else if has_room {
+            self.0.insert(key, new);
+        }
+    }
+
+    /// Returns them with the worst level first, and within a level the most frequent.
+    pub(super) fn sorted(self) -> Vec<Complaint> {
+        let mut all = Vec::from_iter(self.0.into_values());
+        all.sort_by_key(|it| (Reverse((it.level, it.count, it.at_us)), it.line));
+        all
+    }
+}
