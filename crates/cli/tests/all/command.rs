@@ -21,6 +21,28 @@ pub(crate) fn json(arguments: &[&str]) -> (i32, Value) {
     json_of(&ftq(arguments))
 }
 
+/// Reports whether a text is the expected one, in which `…` stands for anything. Line breaks count as spaces.
+pub(crate) fn fits(printed: &str, expected: &str) -> bool {
+    let [printed, expected] =
+        [printed, expected].map(|text| format!("^{}$", Vec::from_iter(text.split_whitespace()).join(" ")));
+    expected
+        .split('…')
+        .try_fold(&*printed, |rest, part| Some(rest.split_once(part)?.1))
+        .is_some()
+}
+
+/// Runs the command of the first block `console` that begins with these words, and compares what it prints with the rest of the block.
+#[track_caller]
+pub(crate) fn assert_prints_as_in(page: &str, start: &str, ftq: impl FnOnce(&[&str]) -> Output) {
+    let block = page
+        .split("```")
+        .find_map(|block| block.strip_prefix("console\n$ ftq ")?.strip_prefix(start));
+    let (arguments, expected) = block.unwrap().split_once('\n').unwrap();
+    let output = ftq(&Vec::from_iter(arguments.split_whitespace()));
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(fits(&printed, expected), "{expected}\n{printed}");
+}
+
 /// Returns the exit code, and the object on standard output.
 #[track_caller]
 pub(crate) fn json_of(output: &Output) -> (i32, Value) {

@@ -9,6 +9,7 @@ use server::activity::State;
 use test_kit::process::{Process, Run as _, own_host};
 use test_kit::waiting::{WITHIN, eventually, wait_until};
 
+use crate::command::fits;
 use crate::http::{agent, health};
 use crate::tools::typed;
 
@@ -133,16 +134,6 @@ fn terms_rise_with_the_raft_of_the_paper() {
     });
     commands[1..3].iter().for_each(|command| terminals.start(command));
     terminals.leader_within(WITHIN);
-}
-
-/// Reports whether a text is the expected one, in which `…` stands for anything. Line breaks count as spaces.
-fn fits(printed: &str, expected: &str) -> bool {
-    let [printed, expected] =
-        [printed, expected].map(|text| format!("^{}$", Vec::from_iter(text.split_whitespace()).join(" ")));
-    expected
-        .split('…')
-        .try_fold(&*printed, |rest, part| Some(rest.split_once(part)?.1))
-        .is_some()
 }
 
 #[test]

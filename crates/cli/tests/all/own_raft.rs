@@ -295,7 +295,7 @@ fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
     // On a busy machine, the node can have lost its leadership just before it was killed.
     let mut reasons = reasons.filter(|reason| reason.starts_with(&killed));
     assert!(
-        reasons.any(|reason| reason.contains("may have crashed") || reason.contains("stepped down")),
+        reasons.any(|reason| reason.contains("fell silent") || reason.contains("stepped down")),
         "{result}"
     );
 }
@@ -381,4 +381,56 @@ fn no_child_outlives_a_test() {
             pids.split_whitespace().all(has_ended).then_some(())
         });
     }
+}
+
+#[test]
+fn the_outage_of_the_manual_and_of_the_readme_has_its_output() {
+    let folder = in_repository("crates/own-raft/readers/tests/samples/etcd-json");
+    for page in [
+        include_str!("../../../../docs/learn/own-raft.md"),
+        include_str!("../../../../README.md"),
+    ] {
+        crate::command::assert_prints_as_in(page, "check", |files| {
+            crate::tools::ftq_command(&["check"])
+                .args(files)
+                .current_dir(&folder)
+                .run()
+        });
+    }
+}
+
+#[test]
+#[ignore = "needs Python: cargo xtask test --only tools"]
+fn a_commit_beyond_the_match_is_provoked_although_heartbeats_are_rare_among_the_appends() {
+    let folder = tempfile::tempdir().unwrap();
+    let (run, node) = (
+        folder.path().join("run.jsonl"),
+        in_repository("crates/cli/tests/raft_node.py"),
+    );
+    let test = [
+        "test",
+        "--json",
+        "--faults",
+        "stale-tail",
+        "--rounds",
+        "3",
+        "--out",
+        text_of(&run),
+    ];
+    let (code, result) = json(&[&test[..], &["--", "python3", &node, "beyond", "match-beat"]].concat());
+    assert_eq!(code, 1, "{result}");
+}
+
+#[test]
+#[ignore = "needs Python: cargo xtask test --only tools"]
+fn a_program_that_makes_no_progress_is_told_where_it_stops() {
+    let folder = tempfile::tempdir().unwrap();
+    let (run, node) = (
+        folder.path().join("run.jsonl"),
+        in_repository("crates/cli/tests/raft_node.py"),
+    );
+    let test = ["test", "--json", "--patience", "5", "--out", text_of(&run)];
+    let (code, result) = json(&[&test[..], &["--", "python3", &node, "no-commit"]].concat());
+    let stall = result["runs"][0]["stall"]["text"].as_str().unwrap_or_default();
+    assert!(code == 2 && stall.starts_with("Nothing is committed"), "{result}");
 }

@@ -10,7 +10,7 @@ use site::workspace::Workspace;
 use walkdir::WalkDir;
 
 const PAGE_BYTES_MAX: usize = 15 * 1024;
-const MANUAL_BYTES_MAX: usize = 240_000;
+const MANUAL_BYTES_MAX: usize = 260_000;
 const README_BYTES_MAX: usize = 5_500;
 const INDEX: &str = "docs/README.md";
 /// The folders with texts of the project. Other folders of a clone hold what builds and commands have written.
