@@ -67,10 +67,11 @@ fn the_simple_layout_in_german_meets_no_english_text() {
     drive("?view=simple&lang=de", |page| {
         // Every suggestion in turn. Switching slow motion off keeps this short.
         crate::slow_motion::set_pace(page, "off");
+        // The suggestion can change between a look and a click, so the page notes what was clicked.
+        page.eval("addEventListener('click', (event) => { window.clicked = event.target.textContent; }, true)");
         for _ in 0..15 {
-            let opens_dare = page.text("[data-do=suggestion]").contains("Regel");
             page.click(":is(.quick, .cut-button, .stage-foot button).next:not([hidden])");
-            if opens_dare {
+            if page.eval("return window.clicked.includes('Regel')") == true {
                 crate::dares::waits_with(page, "Du bist am Zug.");
                 page.click("[data-do=dare-show]");
                 crate::dares::waits_with(page, "ist es weg.");

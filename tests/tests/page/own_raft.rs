@@ -85,7 +85,7 @@ fn an_operator_drops_a_folder_reads_why_the_leader_changed_and_sends_a_link() {
     drive(
         &format!("?nodes=1&lang=de&theme=dark#{}", link.split_once('#').unwrap().1),
         |page| {
-            says(page, HEADLINE, "n3 ist wahrscheinlich abgestürzt");
+            says(page, HEADLINE, "n3 fiel aus");
             page.resize(380, 800);
             has_no_serious_problem(page);
             wait_until(10.0, "a picture that fits", || {
