@@ -88,11 +88,9 @@ impl Answer {
                     .chain(calls.map(|it| it.text.clone())),
             );
         }
-        if let Some(panic) = run
-            .complaints
-            .first()
-            .filter(|it| it.level == Level::Panic && broken.is_none())
-        {
+        if let Some(panic) = run.complaints.first().filter(|it| {
+            it.level == Level::Panic && broken.is_none() && !sentences.iter().any(|said| said.contains(&it.text))
+        }) {
             let (name, text) = (panic.files.join(", "), &panic.text);
             sentences.insert(0, format!("“{name}” has a fatal line: “{text}”"));
         }

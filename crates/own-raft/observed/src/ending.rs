@@ -49,6 +49,15 @@ impl Ending {
         details.extend(troubles::sum_up(run, reigns, first, since_us));
         let mut sentences = match (&state.last, state.lost) {
             (_, Some(lost)) => without_leader(run, &state, lost),
+            (Some(Leader::Proven(reign)), None) if let Some(unreached) = state.unreached => {
+                let (name, at) = (run.name(reign.node), run.clock.text(at_us(unreached)));
+                vec![
+                    format!("{name} was the last leader, and may be down."),
+                    format!(
+                        "At {at}, after its last line, another node cannot reach it. No election follows in these lines."
+                    ),
+                ]
+            }
             (Some(Leader::Proven(reign)), None) => with_leader(run, reign, reigns),
             (Some(Leader::Named(named)), None) => {
                 let before = reigns

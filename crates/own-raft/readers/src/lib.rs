@@ -8,6 +8,7 @@
 //! *Architecture Invariant:* no file, clock or browser. The text of a file is never run.
 
 mod columns;
+mod complaints;
 mod files;
 mod formats;
 mod go_test;

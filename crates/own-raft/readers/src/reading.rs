@@ -2,6 +2,7 @@
 
 use observed::{Clock, Run};
 
+use crate::complaints;
 use crate::files::Files;
 use crate::formats::{FORMATS, recognise};
 use crate::names::short_names;
@@ -100,13 +101,15 @@ pub fn read(
             .flat_map(|run| run.notices.clone()),
     );
     runs.retain(|run| !is_empty(run));
+    complaints::add_to_runs(&mut runs, files, &others);
     let mut is_used = vec![false; formats.len()];
     for run in &mut runs {
         let lines = run
             .events
             .iter()
             .map(|event| event.line)
-            .chain(run.calls.iter().map(|call| call.began.line));
+            .chain(run.calls.iter().map(|call| call.began.line))
+            .chain(run.complaints.first().map(|it| it.line));
         lines.for_each(|line| is_used[line.file as usize] = true);
         run.notices
             .extend((run.clock == Clock::Order).then(|| Notice::NoTimes.text()));

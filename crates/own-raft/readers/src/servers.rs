@@ -4,7 +4,6 @@
 
 mod clocks;
 mod cluster;
-mod complaints;
 mod etcd;
 mod hashicorp;
 mod implied;
@@ -18,6 +17,7 @@ use std::rc::Rc;
 
 use observed::{Builder, Complaint, Kind, Level, Line, Run, Trouble};
 
+use crate::complaints::{self, Complaints};
 use crate::files::File;
 use crate::names::{rotations, short_names};
 use crate::problem::{Notice, Problem};
@@ -25,7 +25,6 @@ use crate::scan::{END_LINES, Scan, check_events, drop_if_cut, step_us};
 use crate::timestamp::{self, Timestamp};
 use crate::values::{after, shortened, word};
 use cluster::{Cluster, Group, Reader, Sentence};
-use complaints::Complaints;
 use systems::Found;
 pub(crate) use systems::{declined, recognises};
 
@@ -77,7 +76,11 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                 let (tag, at_us) = (tag_of(text), time.map(|time| time.at_us));
                 if complaint.0 == Level::Panic {
                     has_panicked = true;
-                    for (_, cluster) in clusters.iter_mut().filter(|((_, group), _)| *group == Group::Only) {
+                    // A store of TiKV has thousands of regions.
+                    for (_, cluster) in clusters
+                        .iter_mut()
+                        .filter(|((_, group), _)| !matches!(group, Group::Region(_)))
+                    {
                         cluster.stop(newest, tag, at_us.unwrap_or(step_us(line)), line);
                     }
                 }

@@ -109,9 +109,15 @@ impl<'a> Findings<'a> {
             if finding.lines.len() < 4 {
                 finding.lines.push(said_at);
             }
+            let suspicion = || own[self.doubt_bytes[&guarantee]..].trim_start();
             text = match verdict {
-                Verdict::Broken => own,
-                _ => format!("{} {text}", own[self.doubt_bytes[&guarantee]..].trim_start()),
+                Verdict::Broken => own.clone(),
+                // The tester proves that it is broken, but not who broke it.
+                _ if self.run.evidence.is_guessed => {
+                    finding.node = None;
+                    ["Who broke it is only a guess:", suspicion(), &text].join(" ")
+                }
+                _ => format!("{} {text}", suspicion()),
             };
         }
         let judgement = Judgement {

@@ -48,6 +48,8 @@ pub(super) struct Leadership<'a> {
     pub(super) lost: Option<usize>,
     /// Whether a node misses a leader at the end.
     pub(super) is_missed: bool,
+    /// The last sign that the others cannot reach a leader which has fallen silent, and which none of them has given up yet.
+    pub(super) unreached: Option<usize>,
 }
 
 /// What the lines of one node have said so far.
@@ -55,9 +57,11 @@ pub(super) struct Leadership<'a> {
 struct Witness {
     /// The time of the last of all its lines.
     last_us: Option<i64>,
-    /// When another node last said that it cannot reach this one.
-    missed_us: Option<i64>,
+    /// The last event in which another node says that it cannot reach this one.
+    missed: Option<usize>,
     role: Option<Role>,
+    /// The last leader that it has lost, or itself if it has led since.
+    led_by: Option<Node>,
     /// The first and the last of the signs that it misses a leader.
     signs: Option<(usize, usize)>,
 }
@@ -70,8 +74,35 @@ impl Witness {
             .is_some_and(|(_, last)| stands || at_us - run.events[last].at_us <= TIMEOUT_US)
     }
 
+    /// Reports whether it has missed a leader for longer than it has been quiet since. After a single try, it may follow one in silence.
+    fn keeps_asking(&self, run: &Run) -> bool {
+        self.signs.is_some_and(|(first, last)| {
+            let (first_us, last_us) = (run.events[first].at_us, run.events[last].at_us);
+            matches!(self.role, Some(Role::Candidate | Role::PreCandidate))
+                || run.span().1 - last_us <= last_us - first_us
+        })
+    }
+
+    /// Returns the leader that it loses in this event, if no earlier line of it has told of that leader.
+    fn loses_new_leader(&self, event: &Event) -> Option<Node> {
+        match event.kind {
+            Kind::Trouble(Trouble::NoLeader(Some(leader)), _) if self.led_by.is_some_and(|it| it != leader) => {
+                Some(leader)
+            }
+            _ => None,
+        }
+    }
+
     fn follow(&mut self, run: &Run, position: usize) {
         let event = &run.events[position];
+        if self.loses_new_leader(event).is_some() {
+            self.signs = None;
+        }
+        match event.kind {
+            Kind::Trouble(Trouble::NoLeader(leader @ Some(_)), _) => self.led_by = leader,
+            Kind::Role(Role::Leader) => self.led_by = event.node,
+            _ => {}
+        }
         match event.kind {
             // A request or a pre-vote can be late.
             Kind::Send(_) if self.role.is_some() => {}
@@ -103,18 +134,33 @@ impl<'a> Leadership<'a> {
     /// `first` is the position at which the last history begins, and `reigns` are those of that history.
     pub(super) fn at_end(run: &Run, first: usize, reigns: &'a [Reign]) -> Leadership<'a> {
         let mut witnesses = vec![Witness::default(); run.nodes.len()];
-        for event in &run.events[first..] {
+        for (position, event) in run.events.iter().enumerate().skip(first) {
             event
                 .node
                 .iter()
                 .for_each(|node| witnesses[node.index()].last_us = Some(event.at_us));
             if let Kind::Trouble(Trouble::Unreachable(Some(peer)) | Trouble::NoAnswer(peer), _) = event.kind {
-                witnesses[peer.index()].missed_us = Some(event.at_us);
+                witnesses[peer.index()].missed = Some(position);
             }
         }
         let (mut last, mut previous): (Option<Leader<'a>>, _) = (None, first);
         let mut reigns = reigns.iter().peekable();
         for (position, event) in run.events.iter().enumerate().skip(first) {
+            // hashicorp/raft names a leader only when it has lost it.
+            let unheard_of = event
+                .node
+                .and_then(|node| witnesses[node.index()].loses_new_leader(event));
+            if let Some(node) = unheard_of.filter(|node| witnesses[node.index()].last_us.is_none()) {
+                let named = Leader::Named(NamedLeader {
+                    node,
+                    term: None,
+                    event: position,
+                });
+                if last.as_ref().is_none_or(|last| succeeds(run, &named, last)) {
+                    previous = last.replace(named).map_or(previous, |it| it.event());
+                    witnesses.iter_mut().for_each(|it| it.signs = None);
+                }
+            }
             event
                 .node
                 .iter()
@@ -140,6 +186,7 @@ impl<'a> Leadership<'a> {
                 witnesses.iter_mut().for_each(|it| it.signs = None);
             }
         }
+        let at_us = |position: usize| run.events[position].at_us;
         let missing = Vec::from_iter(witnesses.iter().filter(|it| it.misses(run, run.span().1)));
         let first_sign = missing.iter().filter_map(|it| Some(it.signs?.0)).min();
         let speakers = witnesses.iter().filter(|it| it.last_us.is_some()).count();
@@ -156,7 +203,7 @@ impl<'a> Leadership<'a> {
                 let is_content = |(node, it): (usize, &Witness)| {
                     let is_dead = it
                         .last_us
-                        .is_some_and(|last_us| it.missed_us > Some(last_us.saturating_add(SILENCE_US)));
+                        .is_some_and(|last_us| it.missed.map(at_us) > Some(last_us.saturating_add(SILENCE_US)));
                     node != leader.node().index() && it.last_us.is_some() && !is_dead
                 };
                 let others = witnesses.iter().enumerate().filter(|it| is_content(*it)).count();
@@ -167,11 +214,25 @@ impl<'a> Leadership<'a> {
         };
         // A leader from before the lines may still serve the other nodes.
         let is_missed = first_sign.is_some() && (last.is_some() || 2 * missing.len() > speakers);
+        let has_all_logs = speakers == witnesses.len();
+        let is_missed =
+            is_missed && !run.evidence.is_guessed && (has_all_logs || missing.iter().any(|it| it.keeps_asking(run)));
+        // A leader that runs notices a broken connection, too.
+        let unreached = last.as_ref().filter(|_| lost.is_none()).and_then(|leader| {
+            let own = &witnesses[leader.node().index()];
+            own.missed.filter(|missed| {
+                *missed > leader.event()
+                    && own
+                        .last_us
+                        .is_none_or(|last_us| at_us(*missed) > last_us.saturating_add(SILENCE_US))
+            })
+        });
         Leadership {
             last,
             previous,
             lost,
             is_missed,
+            unreached,
         }
     }
 }

@@ -91,7 +91,7 @@ fn sentence(run: &Run, name: &str, trouble: Trouble) -> Option<String> {
         Trouble::Unreachable(None) => format!("{name} lost the connection to a peer."),
         Trouble::ClockDrift => format!("The clock of {name} differed from that of a peer."),
         Trouble::Shutdown => format!("{name} was told to shut down."),
-        Trouble::NoLeader(Some(leader)) => format!("{} stopped being the leader for {name}.", run.name(leader)),
+        Trouble::NoLeader(Some(leader)) => format!("{name} lost contact with the leader {}.", run.name(leader)),
         Trouble::Rejects(candidate, objection) => rejection(run.name(candidate), objection),
         Trouble::NoAnswer(peer) => format!("{} has not answered a request of {name} for its vote.", run.name(peer)),
         Trouble::NoVoter => format!("{name} did not count itself as a member that votes."),

@@ -166,9 +166,11 @@ fn patterns_show_the_violations_in_debug_lines() {
             continue;
         };
         assert_eq!(with(&run, Verdict::Broken), [Guarantee::ElectionSafety]);
+        // A guess blames no node.
+        let node = patterns.map_or("", |_| "S0");
         assert_eq!(
             proof(&run, Guarantee::ElectionSafety),
-            ("S0".to_owned(), vec![31, 23, 148])
+            (node.to_owned(), vec![31, 23, 148])
         );
         assert_eq!(
             run.clock

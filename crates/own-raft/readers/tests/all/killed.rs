@@ -200,3 +200,23 @@ fn no_subset_of_the_files_contradicts_what_happened_and_all_of_them_tell_it() {
         }
     }
 }
+
+#[test]
+fn lines_that_end_at_any_second_do_not_say_that_a_killed_leader_leads() {
+    for write in [etcd as Writer, consul, kafka] {
+        for killed in (1..7).step_by(2).map(|bits| subset(bits, 3)) {
+            // The survivors first miss it at second 21.
+            for second in 21..50 {
+                let end = format!("2031-03-04 10:00:{second}.9");
+                let cut = |(name, log): Named| (name, log.split_inclusive('\n').filter(|line| **line < *end).collect());
+                let files: Vec<Named> = outage(write, 3, &killed).0.into_iter().map(cut).collect();
+                let told = told(&try_read(&files, None).unwrap().runs[0]);
+                let headline = told.lines().next().unwrap();
+                assert!(
+                    !headline.contains(" leads term ") || !killed.contains(&number_in(headline)),
+                    "{killed:?} are killed, and the lines end at second {second}:\n{told}"
+                );
+            }
+        }
+    }
+}

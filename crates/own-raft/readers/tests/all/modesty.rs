@@ -72,6 +72,18 @@ fn each_way_to_write_a_level_is_read_and_a_quoted_level_is_not() {
             Some((Level::Panic, "panicked at 'bad index'")),
         ),
         (
+            r#"{"level":"fatal","ts":"2031-03-04T10:00:01Z","msg":"cannot sa"#,
+            Some((Level::Panic, "cannot sa")),
+        ),
+        (
+            "==> Error starting agent: no disk",
+            Some((Level::Error, "==> Error starting agent: no disk")),
+        ),
+        (
+            "etcd.service: Main process exited, code=killed, status=9/KILL",
+            Some((Level::Panic, "Main process exited, code=killed, status=9/KILL")),
+        ),
+        (
             "2031-03-04T10:00:01.000Z [INFO]  agent: a client said: [ERROR] panic: oh",
             None,
         ),
@@ -148,4 +160,52 @@ fn nothing_is_held_or_explained_on_a_guess_and_no_term_is_borrowed() {
     assert!(doubt.sentence.contains("probably have several runs"));
     assert_eq!(leaders(&guessed("borrowed-term")[1]), "0 0");
     crate::assert_sound(&guessed("peer-term-taken-as-own")[0]);
+}
+
+#[test]
+fn a_complaint_is_quoted_from_a_log_of_no_known_format_and_a_panic_from_a_file_of_its_own() {
+    let two_tests = std::fs::read_to_string(sample("guess/borrowed-term.log")).unwrap();
+    let log = format!("app ERROR disk full\n{two_tests}\nwarning: term changed\n");
+    let runs = try_read(&[("out.log", log)], None).unwrap().runs;
+    assert_eq!(
+        Vec::from_iter(runs.iter().map(complaints)),
+        [[(Level::Error, 1, "disk full")], [(Level::Warning, 1, "term changed")]]
+    );
+
+    let leads = "2031-03-04 10:00:00.000000 I | raft: aaaa1111aaaa1111 became leader at term 2\n";
+    let others = [
+        ("n1.stderr", "panic: no room\n"),
+        ("notes.txt", "Look for panic: or ERROR here.\n"),
+    ];
+    let files = [("n1.log", leads)].into_iter().chain(others);
+    let run = run_of(&Vec::from_iter(files.map(|(name, text)| (name, text.to_owned()))));
+    assert_eq!(complaints(&run), [(Level::Panic, 1, "panic: no room")]);
+    assert!(told(&run).contains("has a fatal line"));
+}
+
+#[test]
+fn a_follower_that_is_quiet_may_have_a_leader() {
+    let line = |second: u32, text: &str| format!("2031-03-04T10:00:{second:02}.000Z [INFO]  raft: {text}\n");
+    let enters = |second, role: &str| {
+        line(
+            second,
+            &format!("entering {role} state: node=\"Node at 10.0.0.1:8300 [{role}]\""),
+        )
+    };
+    let loses = |second, leader: u32| {
+        let lost = format!("heartbeat timeout reached, starting election: last-leader-addr=10.0.0.{leader}:8300");
+        line(second, &lost) + &enters(second, "candidate")
+    };
+    let told_of = |log: String| told(&run_of(&[("own.log", log)]));
+    let before = enters(0, "leader") + &enters(5, "follower");
+
+    // Only the loss tells that node 2 has led in between.
+    let told = told_of(before.clone() + &loses(40, 2) + &enters(42, "candidate"));
+    assert!(told.starts_with("In these lines, nobody has led for 2.0 s"), "{told}");
+    assert!(
+        told.contains("The last leader that they name is 10.0.0.2:8300."),
+        "{told}"
+    );
+    let told = told_of(before + &loses(40, 2) + &enters(44, "follower"));
+    assert!(told.starts_with("These lines do not show who leads"), "{told}");
 }

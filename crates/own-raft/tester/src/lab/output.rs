@@ -62,7 +62,12 @@ impl Printed {
             && place.contains(".go:")
         {
             self.logged = Some(shortened(line));
-        } else if !line.trim().is_empty() && !["FAIL", "exit status "].iter().any(|start| line.starts_with(start)) {
+        } else if line.starts_with("exit status ") {
+            // Each red test ends with status 1, after its reason. `os.Exit` can give any status, and no other reason.
+            if self.latest.is_none() || line != "exit status 1" {
+                self.latest = Some(shortened(line));
+            }
+        } else if !line.trim().is_empty() && !line.starts_with("FAIL") {
             self.latest = Some(shortened(line));
         }
     }
@@ -152,6 +157,8 @@ mod tests {
                 "panic: oh (raft.go:9)",
             ),
             ("last words", "last words"),
+            ("", "exit status 1"),
+            ("noise\nexit status 3", "exit status 3"),
         ] {
             let text = format!("=== RUN   A\n--- PASS: A (1s)\n=== RUN   B\n{lines}\nexit status 1\nFAIL");
             let mut output = Output::default();

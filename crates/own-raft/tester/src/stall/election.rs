@@ -97,7 +97,7 @@ pub(super) fn without_leader(phase: &Phase<'_>, first_term: u64) -> Option<Lead>
             .exchanges()
             .rfind(|it| it.vote_term().is_some() && it.request.to == best && it.is_refused())?;
         let text = format!(
-            "The right node does not stand. {best} rightly refuses its vote to {}, whose log is behind. {best} could win, but never asks. Only a granted vote may restart its timer.",
+            "The right node does not stand. {best} rightly refuses its vote to {}, whose log is behind. {best} could win, but never asks. A refused vote must not restart its timer.",
             name(refusal.request.from),
             best = name(best)
         );
@@ -242,8 +242,9 @@ impl Overthrow<'_> {
                 name(node)
             ),
         };
-        let text =
-            format!("No leader stays: {leaders} follow each other, although no node crashes or is cut off. {cause}");
+        let text = format!(
+            "No leader stays: {leaders} are elected one after another, although no node crashes or is cut off. {cause}"
+        );
         let evidence = self.heard.map(|(append, _)| append).into_iter().chain([self.request]);
         Lead::at(node, self.request.at_us, text).with(evidence.map(Exchange::quote))
     }

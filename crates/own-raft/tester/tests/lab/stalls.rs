@@ -215,7 +215,7 @@ fn a_green_test_shows_only_the_elections_that_a_busy_machine_cannot_explain() {
         take_turns(&mut tap, after_ms);
         assert_eq!(
             tap.stall("PASS")
-                .is_some_and(|it| it.text.contains("6 follow each other")),
+                .is_some_and(|it| it.text.contains("6 are elected one after another")),
             is_shown
         );
     }

@@ -1,14 +1,16 @@
 //! Groups and counts the lines of level *warning* or worse. It quotes them, and concludes nothing.
 
 use std::cmp::Reverse;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
-use observed::{Complaint, Level, Line};
+use observed::{Complaint, Level, Line, Run};
 use serde_json::{Map, Value};
 
-use crate::values::shortened;
+use crate::files::Files;
+use crate::names::short_names;
+use crate::values::{after, shortened};
 
 /// The most groups of one log. Beyond them, only a panic begins a new one.
 const GROUPS_MAX: usize = 1_000;
@@ -20,11 +22,17 @@ const MARKS: [(Option<Level>, &[&str]); 4] = [
         "[INFO]", "[INF]", "[DEBUG]", "[DBG]", "[TRACE]", "[TRC]", " INFO ", " INFO: ", " DEBUG ", " TRACE ", " I | ", " N | ", " D | ",
         "level=info", "level=debug", r#"level":"info"#, r#"level":"debug"#, r#"level":"trace"#,
     ]),
-    (Some(Level::Warning), &["[WARN]", "[WARNING]", "[WRN]", " WARN ", " WARN: ", " W | ", "level=warning", "level=warn", r#"level":"warn"#]),
-    (Some(Level::Error), &["[ERROR]", "[ERR]", " ERROR ", " ERROR: ", " E | ", "level=error", r#"level":"error"#]),
+    (Some(Level::Warning), &[
+        "[WARN]", "[WARNING]", "[WRN]", " WARN ", " WARN: ", " WARNING ", " W | ", "level=warning", "level=warn", r#"level":"warn"#,
+        "warning: ",
+    ]),
+    (Some(Level::Error), &[
+        "[ERROR]", "[ERR]", " ERROR ", " ERROR: ", " CRITICAL ", " E | ", "level=error", r#"level":"error"#, r#"level":"dpanic"#,
+        "==> Error", "labgob error", "Traceback (most recent call last)",
+    ]),
     (Some(Level::Panic), &[
         "[FATAL]", "[FTL]", "[PANIC]", " FATAL ", " C | ", "level=fatal", "level=panic", r#"level":"fatal"#, r#"level":"panic"#,
-        "panic: ", "fatal error: ", "' panicked at ",
+        "panic: ", "fatal error: ", "' panicked at ", "Main process exited, code=killed", "Main process exited, code=dumped",
     ]),
 ];
 
@@ -44,13 +52,17 @@ static ANY_MARK: LazyLock<(AhoCorasick, Vec<Option<Level>>)> = LazyLock::new(|| 
 });
 
 /// Returns the level of a line that complains, and its message with the reason.
-pub(super) fn read(line: &str) -> Option<(Level, String)> {
+pub(crate) fn read(line: &str) -> Option<(Level, String)> {
     let mark = ANY_MARK.0.find(line)?;
     let level = ANY_MARK.1[mark.pattern()]?;
     let plain = || match &line[mark.range()] {
-        // These words are a part of the message.
-        "panic: " | "fatal error: " => &line[mark.start()..],
         "' panicked at " => &line[mark.start() + 2..],
+        // A line of JSON that is cut off.
+        it if it.starts_with("level\"") => after(line, "msg\":\"").or(after(line, "message\":\"")).unwrap_or(line),
+        // Several words are a part of the message.
+        it if it == "panic: " || it.split_whitespace().filter(|word| word.len() > 1).count() > 1 => {
+            &line[mark.start()..]
+        }
         _ => &line[mark.end()..],
     };
     let text = of_json(line).unwrap_or_else(|| plain().to_owned());
@@ -77,11 +89,11 @@ fn shape(text: &str) -> String {
 
 /// The complaints of one log, or of several.
 #[derive(Clone, Default)]
-pub(super) struct Complaints(HashMap<(Level, String), Complaint>);
+pub(crate) struct Complaints(HashMap<(Level, String), Complaint>);
 
 impl Complaints {
     /// Adds the next line of a log.
-    pub(super) fn add(&mut self, (level, text): (Level, String), file: &str, line: Line, at_us: Option<i64>) {
+    pub(crate) fn add(&mut self, (level, text): (Level, String), file: &str, line: Line, at_us: Option<i64>) {
         let complaint = Complaint {
             level,
             count: 1,
@@ -94,7 +106,7 @@ impl Complaints {
     }
 
     /// Adds those of another log.
-    pub(super) fn absorb(&mut self, other: &Complaints) {
+    pub(crate) fn absorb(&mut self, other: &Complaints) {
         let mut all = Vec::from_iter(other.0.clone());
         all.sort_by_key(|(_, it)| it.line);
         all.into_iter().for_each(|(key, complaint)| self.merge(key, complaint));
@@ -118,9 +130,47 @@ impl Complaints {
     }
 
     /// Returns them with the worst level first, and within a level the most frequent.
-    pub(super) fn sorted(self) -> Vec<Complaint> {
+    pub(crate) fn sorted(self) -> Vec<Complaint> {
         let mut all = Vec::from_iter(self.0.into_values());
         all.sort_by_key(|it| (Reverse((it.level, it.count, it.at_us)), it.line));
         all
+    }
+}
+
+/// Adds what these files complain of, which no reader of a server has read.
+///
+/// A line belongs to the run that began last before it in its file, or else to the first one there. A file without a run can be anything,
+/// such as the standard error of a server. Only its panics count, and they count for a run that is alone.
+pub(crate) fn add_to_runs(runs: &mut [Run], files: &Files, numbers: &[u32]) {
+    let mut starts: BTreeMap<Line, usize> = BTreeMap::new();
+    for (position, run) in runs.iter().enumerate() {
+        let mut firsts: BTreeMap<u32, Line> = BTreeMap::new();
+        for line in run.events.iter().map(|event| event.line) {
+            firsts
+                .entry(line.file)
+                .and_modify(|first| *first = line.min(*first))
+                .or_insert(line);
+        }
+        starts.extend(firsts.into_values().map(|line| (line, position)));
+    }
+    let mut found: BTreeMap<usize, Complaints> = BTreeMap::new();
+    for (&file, name) in numbers.iter().zip(short_names(files, numbers)) {
+        let at = |number| Line { file, number };
+        for (number, text) in (1..).zip(files.all[file as usize].text().lines()) {
+            let Some(complaint) = read(text) else { continue };
+            let start = starts.range(at(0)..=at(number)).next_back();
+            let owner = match start.or_else(|| starts.range(at(0)..=at(u32::MAX)).next()) {
+                Some((_, owner)) => *owner,
+                None if runs.len() == 1 && complaint.0 == Level::Panic && text.starts_with(&complaint.1) => 0,
+                None => continue,
+            };
+            found.entry(owner).or_default().add(complaint, &name, at(number), None);
+        }
+    }
+    for (owner, mut all) in found {
+        for known in runs[owner].complaints.iter() {
+            all.merge((known.level, shape(&known.text)), known.clone());
+        }
+        runs[owner].complaints = all.sorted().into();
     }
 }
