@@ -3,12 +3,14 @@
 //! A recorded message is JSON without the middle of long lists, so no parser of JSON reads it.
 
 /// The meaning of a field, by its name in lower case and without `_` and `-`.
-const MEANINGS: [(&str, &str); 20] = [
+const MEANINGS: [(&str, &str); 22] = [
     ("term", "the sender’s term"),
+    ("candidate", "the node that asks"),
     ("candidateid", "the node that asks"),
     ("lastlogindex", "the index of the candidate’s last entry"),
     ("lastlogterm", "the term of that entry"),
     ("votegranted", "whether the candidate has this vote"),
+    ("leader", "the sender, which leads"),
     ("leaderid", "the sender, which leads"),
     ("prevlogindex", "the entry before the new ones"),
     ("prevlogterm", "the term of that entry"),
@@ -37,16 +39,27 @@ pub struct MessageCard {
 
 /// Returns the cards of a quoted line: a message, or a request with its reply after ` → `. Any other line has none.
 pub fn cards(line: &str) -> Vec<MessageCard> {
-    let cards = outermost(line, '→').into_iter().map(|part| card(part.trim()));
+    let is_of_vote = plain(line).contains("lastlogterm");
+    let cards = outermost(line, '→')
+        .into_iter()
+        .map(|part| card(part.trim(), is_of_vote));
     cards.collect::<Option<_>>().unwrap_or_default()
 }
 
-fn card(message: &str) -> Option<MessageCard> {
+fn plain(name: &str) -> String {
+    name.to_lowercase().replace(['_', '-'], "")
+}
+
+fn card(message: &str, is_of_vote: bool) -> Option<MessageCard> {
     let (name, body) = message.split_once('{')?;
     let name = Some(name.trim()).filter(|name| name.chars().all(char::is_alphanumeric))?;
     let field = |text: &str| {
         let (key, value) = text.strip_prefix('"')?.split_once("\":")?;
-        let plain = key.to_lowercase().replace(['_', '-'], "");
+        let plain = match plain(key) {
+            // Some programs have one type for both kinds of reply.
+            plain if plain == "success" && is_of_vote => "votegranted".to_owned(),
+            plain => plain,
+        };
         let meaning = MEANINGS.iter().find(|(known, _)| *known == plain);
         Some((
             key.to_owned(),

@@ -292,4 +292,6 @@ fn a_stall_is_the_headline_and_the_view_begins_at_its_messages() {
     );
     assert_eq!(cards[0][1].fields[1].2, "whether the candidate has this vote");
     assert_eq!(cards[1], []);
+    let vote = viewer::message_card::cards(r#"Ask {"LastLogTerm":1} → reply {"Success":false}"#);
+    assert_eq!(vote[1].fields[0].2, cards[0][1].fields[1].2);
 }
