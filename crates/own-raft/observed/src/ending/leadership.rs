@@ -83,6 +83,15 @@ impl Witness {
         })
     }
 
+    /// Returns the last event in which another node cannot reach it, if it has written nothing since shortly before. It may then be dead.
+    fn missed_in_silence(&self, run: &Run) -> Option<usize> {
+        let is_silent = |at_us| {
+            self.last_us
+                .is_none_or(|last_us| at_us > last_us.saturating_add(SILENCE_US))
+        };
+        self.missed.filter(|missed| is_silent(run.events[*missed].at_us))
+    }
+
     /// Returns the leader that it loses in this event, if no earlier line of it has told of that leader.
     fn loses_new_leader(&self, event: &Event) -> Option<Node> {
         match event.kind {
@@ -186,7 +195,6 @@ impl<'a> Leadership<'a> {
                 witnesses.iter_mut().for_each(|it| it.signs = None);
             }
         }
-        let at_us = |position: usize| run.events[position].at_us;
         let missing = Vec::from_iter(witnesses.iter().filter(|it| it.misses(run, run.span().1)));
         let first_sign = missing.iter().filter_map(|it| Some(it.signs?.0)).min();
         let speakers = witnesses.iter().filter(|it| it.last_us.is_some()).count();
@@ -201,10 +209,7 @@ impl<'a> Leadership<'a> {
                 let own_us = witnesses[leader.node().index()].last_us;
                 // A follower that only a cut separates from the others goes on writing. One that is dead testifies to nothing.
                 let is_content = |(node, it): (usize, &Witness)| {
-                    let is_dead = it
-                        .last_us
-                        .is_some_and(|last_us| it.missed.map(at_us) > Some(last_us.saturating_add(SILENCE_US)));
-                    node != leader.node().index() && it.last_us.is_some() && !is_dead
+                    node != leader.node().index() && it.last_us.is_some() && it.missed_in_silence(run).is_none()
                 };
                 let others = witnesses.iter().enumerate().filter(|it| is_content(*it)).count();
                 first_sign.filter(|sign| 2 * missing.len() > others && own_us < Some(run.events[*sign].at_us))
@@ -219,13 +224,8 @@ impl<'a> Leadership<'a> {
             is_missed && !run.evidence.is_guessed && (has_all_logs || missing.iter().any(|it| it.keeps_asking(run)));
         // A leader that runs notices a broken connection, too.
         let unreached = last.as_ref().filter(|_| lost.is_none()).and_then(|leader| {
-            let own = &witnesses[leader.node().index()];
-            own.missed.filter(|missed| {
-                *missed > leader.event()
-                    && own
-                        .last_us
-                        .is_none_or(|last_us| at_us(*missed) > last_us.saturating_add(SILENCE_US))
-            })
+            let missed = witnesses[leader.node().index()].missed_in_silence(run);
+            missed.filter(|missed| *missed > leader.event())
         });
         Leadership {
             last,
