@@ -123,7 +123,8 @@ from 0 on, until a run violates a [guarantee](../internals/correctness.md#guaran
 - *in a special mixture*: with faults chosen for this rule, if the ordinary ones did not show it, or if only a
   [direct check](../internals/correctness.md#direct-checks) failed.
 
-`ftq ablations --rule RULE` repeats one row.
+For example, *not in 100* beside *3* means that a hundred ordinary runs stayed correct without the rule, and that the third run
+with the chosen faults did not. `ftq ablations --rule RULE` repeats one row.
 ";
 
 fn table(hunts: &[Hunt]) -> String {
