@@ -37,7 +37,7 @@ const PAGE: [(&str, &str, f64); 17] = [
         "recorded pushes a second, many in flight",
         1.0,
     ),
-    ("idle_cores", "the idle simple layout, % of a processor", 100.0),
+    ("idle_cores", "the idle page, % of a processor", 100.0),
     ("idle_nodes_cores", "its Workers alone, % of a processor", 100.0),
     ("first_download_kb", "up to the first leader, kB", 1.0),
     ("first_leader_ms", "up to the first leader, ms", 1.0),
