@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use observed::{Judgement, Line, Observable, Stall, Verdict};
+use observed::{Finding, Judgement, Line, Observable, Verdict};
 use readers::Files;
 use serde_json::{Value, json};
 
@@ -81,17 +81,7 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
             .details
             .iter()
             .map(|it| json!({ "text": it.text, "place": it.event.and_then(|at| line(run.events[at].line)) }));
-        let wrong_step = judged.wrong_step.as_ref().map(|step| {
-            json!({
-                "rule": step.rule,
-                "text": step.text,
-                "node": step.finding.node,
-                "at": run.clock.text(step.finding.at_us),
-                "at_us": step.finding.at_us,
-                "lines": Vec::from_iter(step.finding.lines.iter().filter_map(|it| line(*it))),
-            })
-        });
-        let stall = judged.stall.as_ref().map(|Stall { text, finding }| {
+        let found = |text: &str, finding: &Finding| {
             json!({
                 "text": text,
                 "node": finding.node,
@@ -99,7 +89,13 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
                 "at_us": finding.at_us,
                 "lines": Vec::from_iter(finding.lines.iter().filter_map(|it| line(*it))),
             })
+        };
+        let wrong_step = judged.wrong_step.as_ref().map(|step| {
+            let mut value = found(&step.text, &step.finding);
+            value["rule"] = json!(step.rule);
+            value
         });
+        let stall = judged.stall.as_ref().map(|it| found(&it.text, &it.finding));
         json!({
             "title": run.title,
             "headline": judged.answer.headline,
