@@ -69,6 +69,12 @@ pub(crate) fn read(line: &str) -> Option<(Level, String)> {
     Some((level, shortened(&text).to_owned()))
 }
 
+/// Reports whether a line says that its process ends.
+pub(crate) fn is_panic(line: &str) -> bool {
+    let mark = ANY_MARK.0.find(line);
+    mark.is_some_and(|mark| ANY_MARK.1[mark.pattern()] == Some(Level::Panic))
+}
+
 /// Returns the message of a line of JSON, and its reason.
 fn of_json(line: &str) -> Option<String> {
     let object: Map<String, Value> = serde_json::from_str(&line[line.find("{\"")?..]).ok()?;

@@ -59,6 +59,17 @@ pub(crate) fn has_tests(text: &str) -> bool {
         .any(|it| text.contains(it))
 }
 
+/// Reports whether a text has a test of the course.
+pub(crate) fn is_of_course(text: &str) -> bool {
+    text.starts_with("Test (") || text.contains("\nTest (")
+}
+
+/// Reports whether a text has tests of the course, and no line of a node. No pattern can find anything in it.
+pub(crate) fn lacks_debug_lines(text: &str) -> bool {
+    let is_place = |line: &str| line.trim_start().starts_with('/') && line.contains(".go:");
+    is_of_course(text) && (text.lines()).all(|line| line.trim().is_empty() || is_place(line) || is_of_no_node(line))
+}
+
 /// Reports whether a line is from Go itself or from the tester, such as a frame of a stack.
 pub(crate) fn is_of_no_node(line: &str) -> bool {
     let starts = [

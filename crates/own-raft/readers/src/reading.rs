@@ -5,6 +5,7 @@ use observed::{Clock, Run};
 use crate::complaints;
 use crate::files::Files;
 use crate::formats::{FORMATS, recognise};
+use crate::go_test::is_of_course;
 use crate::names::short_names;
 use crate::patterns::{self, Patterns};
 use crate::problem::{Notice, Problem};
@@ -115,7 +116,10 @@ pub fn read(
             .extend((run.clock == Clock::Order).then(|| Notice::NoTimes.text()));
     }
     let declined = declined.map(|system| Notice::Declined(system).text());
-    if !runs.is_empty() {
+    if runs.is_empty() {
+        let has_course = files.all.iter().any(|file| is_of_course(file.text()));
+        notices.extend(has_course.then(|| Notice::OfCourse.text()));
+    } else {
         notices.extend(declined.clone());
         let unused = files.all.iter().zip(is_used).filter(|(_, is_used)| !is_used);
         notices.extend(

@@ -105,7 +105,9 @@ pub(crate) fn first(line: &str) -> Option<(Range<usize>, Timestamp)> {
 /// front.
 pub(crate) fn before(line: &str, position: usize) -> Option<Timestamp> {
     let head = &line[..position];
-    if let Some((_, time)) = after(head, "\"ts\":\"").and_then(first) {
+    // HashiCorp's JSON has its time behind the message.
+    let of_hashicorp = || after(head, "{\"@").and_then(|_| after(line, "\"@timestamp\":\""));
+    if let Some((_, time)) = after(head, "\"ts\":\"").or_else(of_hashicorp).and_then(first) {
         return Some(time);
     }
     let seconds = field(head, "ts").and_then(|seconds| seconds.parse().ok());
@@ -175,6 +177,10 @@ mod tests {
                 123_456,
             ),
             (r#"{"msg":"X","ts":"2024-02-29T12:00:02Z"}"#, 2_000_000),
+            (
+                r#"Feb 29 12:00:00 host vault[7]: {"@level":"info","@message":"X","@timestamp":"2024-02-29T12:00:00.25Z"}"#,
+                250_000,
+            ),
         ] {
             let time = before(line, line.find('X').unwrap()).unwrap();
             assert_eq!(time.at_us - NOON_US, after_noon_us, "{line}");

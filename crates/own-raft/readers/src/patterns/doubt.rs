@@ -8,6 +8,7 @@ use super::events::FORMAT;
 use super::offers::Offer;
 use super::rules::Patterns;
 use crate::files::Files;
+use crate::go_test::lacks_debug_lines;
 use crate::problem::Notice;
 
 /// What patterns have not found, and the lines that may mend it.
@@ -59,6 +60,9 @@ impl Patterns {
                 .filter(|run| run.format == FORMAT)
                 .flat_map(|run| &run.events)
         };
+        if files.all.iter().all(|file| lacks_debug_lines(file.text())) {
+            return None;
+        }
         let has_nodes = events().any(|event| event.node.is_some());
         if !self.is_guessed() && (has_nodes || self.names_nodes()) {
             return None;

@@ -10,6 +10,7 @@ use super::rules::{Patterns, is_role};
 use super::shape::{WINS, is_denial, words};
 use super::snapshots::Snapshots;
 use super::template::Match;
+use crate::complaints;
 use crate::files::File;
 use crate::go_test::{self, TesterLine};
 use crate::names::short_names;
@@ -142,6 +143,18 @@ impl Section {
         self.passed = events.len();
     }
 
+    /// Notes a fatal line. It ends the node that has written all lines so far; among several nodes, it is unknown whose line it is.
+    fn stop(&mut self, at_us: i64, line: Line) {
+        match self.previous.keys().next() {
+            Some(&node) if self.previous.len() == 1 => {
+                self.previous.clear();
+                self.builder.push(at_us, line, Some(node), None, Kind::Stop);
+            }
+            Some(_) => self.doubtful = Some(line.number),
+            None => {}
+        }
+    }
+
     fn speakers(&self) -> BTreeSet<Node> {
         self.builder.run.events.iter().filter_map(|event| event.node).collect()
     }
@@ -154,10 +167,11 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
     for (number, name) in files.iter().zip(short_names(scan.files, files)) {
         let file = scan.file(*number);
         let mut sections = vec![Section::new(if files.len() > 1 { &name } else { "" }, false, 1)];
+        let has_tests = go_test::has_tests(file.text());
         let log = Log {
             patterns,
             file,
-            name: (patterns.is_file_a_node(files.len()) && !go_test::has_tests(file.text())).then_some(&name),
+            name: (patterns.is_file_a_node(files.len()) && !has_tests).then_some(&name),
             is_sorted: file.is_sorted(),
         };
         scan.each_line_by_age(*number, log.is_newest_first(), |line, text| {
@@ -199,7 +213,10 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
                 section.snapshots.hear(text);
             }
             let mut first = section.builder.run.events.len();
-            if let Some(TesterLine::Fails(text, guarantee)) = said {
+            if !has_tests && complaints::is_panic(text) {
+                let at_us = section.time_of(patterns, file, line);
+                section.stop(at_us, line);
+            } else if let Some(TesterLine::Fails(text, guarantee)) = said {
                 let at_us = section.latest_before(patterns, file, line);
                 section.fail(at_us, line, text, guarantee);
             } else {

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 
 use super::{READERS, etcd, hashicorp, kraft, tikv};
+use crate::go_test::is_of_course;
 
 /// The systems that only patterns read, with words that only they write. A guess would misread them, or merge their groups.
 const DECLINED: [(&str, &[&str]); 4] = [
@@ -111,12 +112,7 @@ pub(super) fn find(line: &str) -> Option<Found> {
     })
 }
 
-/// A student's debug line can also say `1 became leader at term 2`.
-fn is_of_course(text: &str) -> bool {
-    text.starts_with("Test (") || text.contains("\nTest (")
-}
-
-/// Reports whether a file is the log of a system that is read.
+/// Reports whether a file is the log of a system that is read. A student's debug line can also say `1 became leader at term 2`.
 pub(crate) fn recognises(text: &str) -> bool {
     !is_of_course(text)
         && (text

@@ -209,3 +209,40 @@ fn a_follower_that_is_quiet_may_have_a_leader() {
     let told = told_of(before + &loses(40, 2) + &enters(44, "follower"));
     assert!(told.starts_with("These lines do not show who leads"), "{told}");
 }
+
+#[test]
+fn a_panic_outside_a_test_ends_the_reign_of_the_node_whose_file_has_it() {
+    let log = |node: u32, role: &str| format!("10:00:0{node}.000 node {node} became {role} in term 2\n");
+    for fatal in [
+        "panic: no room",
+        "fatal error: out of memory",
+        "10:00:09.000 [FATAL] no disk",
+    ] {
+        for (dead, still_leads) in [(1, false), (2, true)] {
+            let files = [(1, "leader"), (2, "follower")].map(|(node, role)| {
+                let end = if node == dead { fatal } else { "" };
+                (format!("n{node}.log"), format!("{}{end}\n", log(node, role)))
+            });
+            let told = told(&run_of(&files));
+            assert!(told.starts_with(&format!("“n{dead}” has a fatal line")), "{told}");
+            assert!(!told.contains("The test has failed"), "{told}");
+            assert_eq!(told.contains("leads term 2"), still_leads, "{told}");
+        }
+    }
+}
+
+#[test]
+fn a_test_of_the_course_without_debug_lines_points_to_the_lab_and_offers_no_empty_patterns() {
+    for end in [
+        "  ... Passed --   3.0  3   60\nPASS",
+        "--- FAIL: TestVote (5.00s)\nFAIL",
+    ] {
+        let mut files = readers::Files::default();
+        let log = format!("Test (2A): a vote ...\n{end}\n");
+        files.add("out.log", log.into_bytes()).unwrap();
+        let reading = readers::read(&files, None, |_| true).unwrap();
+        let mut notices = reading.runs.iter().flat_map(|run| &run.notices).chain(&reading.notices);
+        assert!(notices.any(|it| it.contains("ftq lab")), "{end}");
+        assert_eq!(reading.patterns.unwrap().doubt(&files, &reading.runs), None);
+    }
+}
