@@ -115,6 +115,13 @@ fn only_one_of_two_free_voters_may_refuse_the_other() {
     };
     assert!(said(&rounds(false).records()).contains("refuses its vote"));
     assert_eq!(said(&rounds(true).records()), "");
+    // Each wins in turn, and so can have the better log next time.
+    let silent_winners = (1..5).fold(elected(), |it, round| {
+        let it = it.ask(1, &[2], 2 * round, 0, false).ask(1, &[3, 4], 2 * round, 0, true);
+        it.ask(2, &[1], 2 * round + 1, 0, false)
+            .ask(2, &[3, 4], 2 * round + 1, 0, true)
+    });
+    assert_eq!(said(&silent_winners.records()), "");
     // Each has voted for itself, but the request that shows this comes after the refusal.
     let split = (2..10).fold(elected(), |it, term| {
         it.ask(1, &[2], term, 0, false).ask(2, &[1], term, 0, false)

@@ -20,6 +20,8 @@ struct Voter {
     log_term: u64,
     /// The position of its first candidacy since it last heard a leader. Before that, it may protect this leader.
     timed_out: Option<usize>,
+    /// The term of the latest vote for it, and the number of such votes.
+    votes: (u64, usize),
 }
 
 pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
@@ -48,6 +50,13 @@ pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
             }
             (MessageKind::RequestVote, None) if term > voter.log_term => {
                 voter.timed_out = voter.timed_out.or(Some(position))
+            }
+            // A winner can take entries, also if it never sends an append.
+            (MessageKind::Vote, Some(_)) if message.is_ok == Some(true) && term >= voter.votes.0 => {
+                voter.votes = (term, if term == voter.votes.0 { voter.votes.1 + 1 } else { 1 });
+                if 2 * (voter.votes.1 + 1) > history.voters {
+                    voter.log_term = voter.log_term.max(term);
+                }
             }
             (MessageKind::Vote, None) if message.is_ok == Some(false) => {
                 let (pair, other) = ((node, message.peer), message.peer);
