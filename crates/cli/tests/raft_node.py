@@ -2,7 +2,7 @@
 
 These arguments choose a legal style:
   batch       an append has at most 16 entries
-  match-beat  every fifth append has no entries, and follows the last entry that the follower has confirmed
+  match-beat  twice a second, an append has no entries, and follows the last entry that the follower has confirmed
   beat        every second append has no entries
 
 These plant a bug:
@@ -13,7 +13,12 @@ These plant a bug:
   cut-log     each append cuts the log behind its entries
   recount     a repeated vote counts twice
   two-votes   two votes win
+
+These stop all progress:
+  no-log      a leader drops the calls of clients
+  no-reply    a follower does not answer an append that fits
   no-commit   a leader never commits
+  no-answer   a leader answers no client
 """
 
 import json
@@ -62,7 +67,8 @@ class Node:
             self.deadline = time.monotonic() + 0.04
             self.beats += 1
             most = 0 if "beat" in sys.argv and self.beats % 2 else 16 if "batch" in sys.argv else None
-            follows_match = "match-beat" in sys.argv and self.beats % 5 == 0
+            follows_match = "match-beat" in sys.argv and time.monotonic() > self.beat_at + 0.5
+            self.beat_at = time.monotonic() if follows_match else self.beat_at
             most = 0 if follows_match else most
             for peer in self.peers:
                 before = self.match[peer] if follows_match else self.next[peer] - 1
@@ -99,7 +105,7 @@ class Node:
             self.votes.add(len(self.votes) if "recount" in sys.argv else message["src"])
             if 2 * len(self.votes) > len(self.peers) + 1 or "two-votes" in sys.argv:
                 print("leads term", self.term, file=sys.stderr)
-                self.role, self.deadline = "leader", 0
+                self.role, self.deadline, self.beat_at = "leader", 0, time.monotonic()
                 self.next = dict.fromkeys(self.peers, len(self.log))
                 self.match = dict.fromkeys(self.peers, -1)
 
@@ -118,7 +124,8 @@ class Node:
         if "cut-log" in sys.argv:
             del self.log[last + 1 :]
         self.apply(min(body["leaderCommit"], len(self.log) - 1 if "beyond" in sys.argv else last))
-        self.reply(message, type="ae_res", term=self.term, success=True, match=last)
+        if "no-reply" not in sys.argv:
+            self.reply(message, type="ae_res", term=self.term, success=True, match=last)
 
     def on_ae_res(self, message, body):
         peer = message["src"]
@@ -139,7 +146,7 @@ class Node:
         if self.role == "leader" and body["type"] == "read" and "stale" in sys.argv:
             self.reply(message, **self.execute(body))
         elif self.role == "leader":
-            self.log.append([message, self.term])
+            self.log += [] if "no-log" in sys.argv else [[message, self.term]]
         elif self.leader and message["dest"] == self.me and "passed" not in body:
             print(json.dumps({**message, "dest": self.leader, "body": {**body, "passed": True}}), flush=True)
         else:
@@ -150,7 +157,7 @@ class Node:
             self.commit += 1
             call = self.log[self.commit][0]
             answer = self.execute(call["body"])
-            if self.role == "leader":
+            if self.role == "leader" and "no-answer" not in sys.argv:
                 self.reply(call, **answer)
 
     def execute(self, body):

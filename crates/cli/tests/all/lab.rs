@@ -138,7 +138,7 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
             &result,
             &[
                 ("0/wrong_step/text", "n0 commits entry 2 without a majority"),
-                ("0/wrong_step/message", r#""LeaderCommit":2"#),
+                ("0/wrong_step/message", r#""CommandIndex":2"#),
                 ("1/failure", "two commands at index 1"),
                 ("1/wrong_step/rule", "at least as up to date"),
                 ("1/wrong_step/message", r#"RequestVote {"Term":2,"Candidate":2,"#),
@@ -160,6 +160,23 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
         assert!(text.lines().count() <= 25, "{text}");
         assert!(files_of(&lab) == before);
         assert_eq!(processes_in(folder), 0);
+    }
+}
+
+#[test]
+#[ignore = "needs Go: cargo xtask test --only tools"]
+fn a_node_that_ends_its_own_process_is_shown_with_its_message_and_its_line() {
+    for lab in [lab_with(&[]), lab_with_daemons()] {
+        let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Fatal"]).run());
+        assert_eq!((code, verdicts(&result)), (1, vec!["fail"]), "{result}");
+        assert_says(
+            &result,
+            &[
+                ("0/go_reports/0/text", "node 1 gives up"),
+                ("0/go_reports/0/node", "n1"),
+                ("0/go_reports/0/evidence/0", "in RequestVote: log.Fatalf("),
+            ],
+        );
     }
 }
 

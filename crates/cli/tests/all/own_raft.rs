@@ -407,18 +407,12 @@ fn a_commit_beyond_the_match_is_provoked_although_heartbeats_are_rare_among_the_
         folder.path().join("run.jsonl"),
         in_repository("crates/cli/tests/raft_node.py"),
     );
-    let test = [
-        "test",
-        "--json",
-        "--faults",
-        "stale-tail",
-        "--rounds",
-        "3",
-        "--out",
-        text_of(&run),
-    ];
-    let (code, result) = json(&[&test[..], &["--", "python3", &node, "beyond", "match-beat"]].concat());
-    assert_eq!(code, 1, "{result}");
+    let test = ["test", "--json", "--faults", "stale-tail", "--out", text_of(&run)];
+    // A heartbeat can also come in time by chance, so one run would prove little.
+    for (bug, expected) in [("beyond", 1), ("beyond", 1), ("beyond", 1), ("none", 0)] {
+        let (code, result) = json(&[&test[..], &["--", "python3", &node, bug, "match-beat"]].concat());
+        assert_eq!(code, expected, "{bug}: {result}");
+    }
 }
 
 #[test]
@@ -430,7 +424,15 @@ fn a_program_that_makes_no_progress_is_told_where_it_stops() {
         in_repository("crates/cli/tests/raft_node.py"),
     );
     let test = ["test", "--json", "--patience", "5", "--out", text_of(&run)];
-    let (code, result) = json(&[&test[..], &["--", "python3", &node, "no-commit"]].concat());
-    let stall = result["runs"][0]["stall"]["text"].as_str().unwrap_or_default();
-    assert!(code == 2 && stall.starts_with("Nothing is committed"), "{result}");
+    for (bug, beginning) in [
+        ("no-log", "Nothing is replicated"),
+        ("no-reply", "Replication stops"),
+        ("no-commit", "Nothing is committed"),
+        ("no-answer", "Applying stops"),
+    ] {
+        let (code, result) = json(&[&test[..], &["--", "python3", &node, bug]].concat());
+        let stall = result["runs"][0]["stall"]["text"].as_str().unwrap_or_default();
+        assert!(code == 2 && stall.starts_with(beginning), "{bug}: {result}");
+        assert!(!result.to_string().contains("--fields"), "{bug}: {result}");
+    }
 }

@@ -6,6 +6,7 @@
 //! *Architecture Invariant:* nothing here writes to the lab's folders, and the tap concludes nothing.
 
 mod contract;
+mod entries;
 mod findings;
 mod go_reports;
 mod hooks;

@@ -64,8 +64,8 @@ pub fn test(options: &Options, goes_on: &mut dyn FnMut(&str) -> bool) -> Result<
     let mut session = session::Session::start(options, goes_on)?;
     let problem = script::play(&mut session).err();
     let (mut records, warnings) = (session.records(), session.warnings());
-    if let Some(Problem::NoProgress { .. } | Problem::Hangs(..)) = problem {
-        session.add_stall(&mut records);
+    if let Some(why @ (Problem::NoProgress { .. } | Problem::Hangs(..))) = &problem {
+        session.add_stall(&mut records, matches!(why, Problem::NoProgress { .. }));
     }
     Ok(Tested {
         records,

@@ -384,15 +384,21 @@ impl<'a> Session<'a> {
         translate(&self.transcript, self.options.nodes)
     }
 
+    fn has_sent(&self, is_such: fn(&Rpc) -> bool) -> bool {
+        self.transcript
+            .iter()
+            .any(|(_, item)| matches!(item, Item::Sent(sent) if is_such(&sent.rpc)))
+    }
+
     /// Adds to the records where progress stops, unless a fault is in force or the messages are not those of Raft.
-    pub(crate) fn add_stall(&self, records: &mut Vec<Record>) {
-        let is_other =
-            |(_, item): &(u64, Item)| matches!(item, Item::Sent(sent) if matches!(sent.rpc, Rpc::Other { .. }));
-        let is_understood = self.leader.is_some() || !self.transcript.iter().any(is_other);
+    pub(crate) fn add_stall(&self, records: &mut Vec<Record>, lacks_writes: bool) {
+        let is_understood = self.leader.is_some() || !self.has_sent(|rpc| matches!(rpc, Rpc::Other { .. }));
         let last_change = records.iter().rfind(|it| it.kind == "fault" || it.kind == "heal");
         if is_understood && last_change.is_none_or(|it| it.kind == "heal") {
             let (nodes, end_us) = (self.options.nodes, self.now_us());
-            if let Some(lead) = stall::at_end(&self.transcript, nodes, &Vec::from_iter(0..nodes), end_us) {
+            let stall = stall::at_end(&self.transcript, nodes, &Vec::from_iter(0..nodes), end_us);
+            let last_resort = || lacks_writes.then(|| stall::without_writes(&self.transcript, nodes, end_us))?;
+            if let Some(lead) = stall.or_else(last_resort) {
                 lead.add_to(records, "stall", end_us);
             }
         }
@@ -403,8 +409,10 @@ impl<'a> Session<'a> {
             .mistakes
             .values()
             .map(|(sentence, count)| format!("{sentence} (count: {count})"));
-        let has_messages = self.transcript.iter().any(|(_, item)| matches!(item, Item::Sent(_)));
-        let unrecognised = (self.leader.is_none() && has_messages).then(|| {
+        let has_others = self.has_sent(|rpc| matches!(rpc, Rpc::Other { .. }));
+        let stands = self.has_sent(|rpc| matches!(rpc, Rpc::RequestVote { .. }));
+        // If all messages are those of elections, nobody has won.
+        let unrecognised = (self.leader.is_none() && self.has_sent(|_| true) && (has_others || !stands)).then(|| {
             "no message has the fields of an append, so the faults are not aimed at a leader, and only the answers to clients are judged. \
              If this is a Raft, name its fields with --fields"
                 .to_owned()

@@ -106,6 +106,13 @@ pub(crate) fn at_end(transcript: &Transcript, nodes: usize, connected: &[usize],
         .or_else(|| election::changes_too_often(&phase))
 }
 
+/// Returns the step that fails if a leader stays, its messages are in order, and yet no write of a client succeeds.
+pub(crate) fn without_writes(transcript: &Transcript, nodes: usize, end_us: u64) -> Option<Lead> {
+    let (exchanges, all) = (phase::exchanges(transcript), Vec::from_iter(0..nodes));
+    let phase = Phase::last(transcript, &exchanges, nodes, &all, end_us);
+    replication::serves_no_write(&phase, phase.leader().filter(|it| phase.has_lasted(*it))?)
+}
+
 /// Returns the first phase of a run in which nodes keep standing right after an append. A test can pass in spite of that.
 pub(crate) fn needless_elections(transcript: &Transcript, nodes: usize) -> Option<Lead> {
     let (exchanges, all) = (phase::exchanges(transcript), Vec::from_iter(0..nodes));

@@ -32,9 +32,10 @@ const SHOWN: [&str; 23] = [
     "simulator/sim/src/disk.rs",
 ];
 /// The same for the viewer, which has a catalogue of its own.
-const SHOWN_IN_VIEWER: [&str; 10] = [
+const SHOWN_IN_VIEWER: [&str; 11] = [
     "browser/translation/src/link/warnings.rs",
     "own-raft/tester/src/lab/contract.rs",
+    "own-raft/tester/src/lab/entries.rs",
     "own-raft/tester/src/lab/findings.rs",
     "own-raft/tester/src/stall.rs",
     "own-raft/tester/src/stall",

@@ -4,14 +4,17 @@ use std::collections::{BTreeSet, HashMap};
 
 use super::recording::Recording;
 use super::stacks::{Frame, Sources};
-use crate::stall::Lead;
-use crate::transcript::{Applied, Item, Word, name};
+use crate::fields::Rpc;
+use crate::stall::{Lead, duration};
+use crate::transcript::{Applied, Item, Word, name, node_named};
 
 const IN_ORDER: &str = "A node applies each entry once, in the order of its log.";
 const OWN_INDEX: &str = "A leader appends each command to its log, so each gets an index of its own.";
 const SNAPSHOT_STAYS: &str = "A snapshot replaces entries, so it must stay on the disk like them.";
 /// So many snapshots must have made the saved state smaller at least once.
 const SNAPSHOTS_MIN: usize = 3;
+/// A node that has restarted hears of a commit within this time.
+const RECENT_US: u64 = 2_000_000;
 /// The least size of a saved entry.
 const ENTRY_BYTES_MIN: u64 = 5;
 
@@ -24,6 +27,8 @@ pub(super) struct Breaches {
     pub(super) causes: Vec<Lead>,
     /// What can also be harmless.
     pub(super) oddities: Vec<Lead>,
+    /// A restart that may explain a panic at the end.
+    pub(super) restart: Option<Lead>,
 }
 
 #[derive(Clone, Default)]
@@ -31,7 +36,9 @@ struct Node<'a> {
     /// Since its start: the last message on its channel, and the last command there.
     applied: Option<&'a Applied>,
     command: Option<&'a Applied>,
-    has_restarted: bool,
+    /// The time of its latest crash, and of the start after it.
+    crashed_us: Option<u64>,
+    restarted_us: Option<u64>,
     /// The indexes of the snapshots that it has taken or got.
     snapshots: BTreeSet<u64>,
     taken: usize,
@@ -68,7 +75,7 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
                     );
                     causes.push(Lead::at(*node, *at_us, text));
                 }
-                (it.applied, it.command, it.has_restarted) = (None, None, true);
+                (it.applied, it.command, it.crashed_us, it.restarted_us) = (None, None, Some(*at_us), None);
                 if let Some((saved_us, word @ Word::Saved { place, .. })) = it.emptied.take() {
                     let text = format!(
                         "{} saves its state without its snapshot, and then crashes. Each save needs the current snapshot, also after a restart.",
@@ -103,6 +110,13 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
                     leads: true,
                 } => {
                     indexes.entry(command).or_default().push((*index, word));
+                    if *index < 1 && causes.is_empty() {
+                        let text = format!(
+                            "Start of {} says that it leads, but returns index {index}. The tester waits for the command at that index, and counts from 1.",
+                            name(*node)
+                        );
+                        causes.push(Lead::at(*node, *at_us, text).with([word.to_string()]));
+                    }
                     let (first, earlier) = *places.entry((*node, *term, *index)).or_insert((command, word));
                     if first != command {
                         let text = format!(
@@ -117,6 +131,11 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
                 }
                 word => nodes[*node].note(word, *at_us),
             },
+            Item::Record(record) if record.kind == "start" => {
+                if let Some(node) = record.node.as_str().and_then(|it| node_named(it, nodes.len())) {
+                    nodes[node].restarted_us = nodes[node].crashed_us.and(Some(*at_us));
+                }
+            }
             _ => {}
         }
     }
@@ -133,7 +152,7 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
             .values()
             .filter_map(|(at_us, it)| Some((*at_us, *it, is_shifted(it)?))),
     );
-    let has_restart = nodes.iter().any(|it| it.has_restarted);
+    let has_restart = nodes.iter().any(|it| it.crashed_us.is_some());
     if let Some((at_us, applied, word)) = shifted
         .iter()
         .min_by_key(|(at_us, it, _)| (*at_us, it.index))
@@ -150,9 +169,19 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
         .iter()
         .enumerate()
         .find_map(|(node, it)| it.untrimmed(node, recording.now_us));
-    let oddities = [untrimmed, first_index(recording), applied_late(recording)];
+    let oddities = [
+        untrimmed,
+        first_index(recording),
+        wrong_term(recording),
+        applied_late(recording),
+    ];
+    // A panic in a handler has its node.
+    let may_have_panicked = |node: usize| recording.panic.as_ref().is_none_or(|call| call.node == node);
+    let restarts = (0..nodes.len()).filter(|node| may_have_panicked(*node));
+    let restarts = restarts.filter_map(|node| nodes[node].recent_restart(node, recording.now_us));
     Breaches {
         causes,
+        restart: restarts.max_by_key(|lead| lead.place.map(|(_, at_us)| at_us)),
         oddities: oddities.into_iter().flatten().collect(),
         ..found
     }
@@ -228,6 +257,25 @@ impl<'a> Node<'a> {
         Some(Lead::at(next.node, at_us, text).with([next.original.clone()]))
     }
 
+    /// Finds a restart shortly before the end, after which the node has applied no command.
+    fn recent_restart(&self, node: usize, end_us: u64) -> Option<Lead> {
+        let at_us = self
+            .restarted_us
+            .filter(|at_us| end_us - at_us <= RECENT_US && self.command.is_none())?;
+        let advice = match self.snapshots.last() {
+            Some(last) => {
+                format!("It has a snapshot up to index {last}, so commitIndex and lastApplied must begin there.")
+            }
+            None => "Look at what it saves, and at what it reads back.".to_owned(),
+        };
+        let text = format!(
+            "{} has restarted {} before the panic, and has applied no command since. {advice}",
+            name(node),
+            duration(end_us - at_us)
+        );
+        Some(Lead::at(node, at_us, text))
+    }
+
     fn untrimmed(&self, node: usize, end_us: u64) -> Option<Lead> {
         let text = format!(
             "The log is not trimmed: {} was given {} snapshots, but none has made its saved state smaller. That has {} bytes.",
@@ -256,6 +304,26 @@ fn first_index(recording: &Recording) -> Option<Lead> {
         name(node)
     );
     (index != 1).then(|| Lead::at(node, at_us, text).with([word.to_string()]))
+}
+
+/// Finds a leader whose `Start` returns an earlier term than its latest append has.
+fn wrong_term(recording: &Recording) -> Option<Lead> {
+    let mut led = HashMap::new();
+    recording.transcript.iter().find_map(|(at_us, item)| match item {
+        Item::Sent(sent) if let Rpc::Append(append) = &sent.rpc => {
+            led.insert(sent.from, append.term as i64);
+            None
+        }
+        Item::Said(node, word) if let Word::Start { term, leads: true, .. } = **word => {
+            let own = led.get(node).filter(|own| **own > term)?;
+            let text = format!(
+                "Start of {node} returns the term {term}, but that node leads term {own}. The tester compares that term with the one of GetState.",
+                node = name(*node)
+            );
+            Some(Lead::at(*node, *at_us, text).with([word.to_string()]))
+        }
+        _ => None,
+    })
 }
 
 fn applied_late(recording: &Recording) -> Option<Lead> {

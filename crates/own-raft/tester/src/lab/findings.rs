@@ -2,11 +2,11 @@
 
 use observed::published::Record;
 
-use super::contract;
 use super::go_reports::GoReports;
 use super::output::{Output, Printed};
 use super::recording::Recording;
 use super::stacks::{self, Sources};
+use super::{contract, entries};
 use crate::fields::{Fields, Rpc};
 use crate::stall::{self, Lead, duration};
 use crate::transcript::{Item, name};
@@ -56,6 +56,7 @@ impl LabTest {
             wrong_step,
             causes,
             oddities,
+            restart,
         } = contract::check(recording, sources);
         let (nodes, connected, hang) = (recording.lives.len(), recording.connected(), hang(recording, sources));
         let hangs = hang.is_some();
@@ -67,8 +68,10 @@ impl LabTest {
         let has_append = has_sent(|rpc| matches!(rpc, Rpc::Append(_)));
         let lacks_names = !has_append && has_sent(|rpc| matches!(rpc, Rpc::Other { may_have_entries: true }));
         let stall = match &failure {
-            // A node that has panicked only looks stuck. And without the appends, it would seem that nobody leads.
-            _ if panic.is_some() || recording.is_cut || lacks_names && !hangs => None,
+            // Without the appends, it would seem that nobody leads.
+            _ if recording.is_cut || lacks_names && !hangs => None,
+            // A node that has panicked only looks stuck.
+            _ if panic.is_some() => causes.into_iter().next().or(restart),
             Some(_) => hang
                 .or(causes.into_iter().next())
                 .or_else(|| {
@@ -83,7 +86,7 @@ impl LabTest {
         };
 
         let mut records = translate(transcript, nodes);
-        if let Some((lead, rule)) = wrong_step {
+        for (lead, rule) in wrong_step.into_iter().chain(entries::check(transcript, nodes)) {
             lead.add_to(&mut records, "wrong_step", end_us).rule = Some(rule.to_owned());
         }
         let go_reports = Vec::from_iter(panic.into_iter().chain(reports.races(sources)));

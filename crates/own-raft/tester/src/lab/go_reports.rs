@@ -39,8 +39,8 @@ impl GoReports {
         } else if self.race.is_some() {
             self.add_to_race(line);
         } else if line.starts_with("panic: ") || line.starts_with("fatal error: ") {
-            // Several daemons can panic. A recovered panic is printed again, but indented.
-            self.is_in_end = self.end.is_none();
+            // Several daemons can panic, even before the first stack is printed. A recovered panic is printed again, but indented.
+            self.is_in_end = self.end.as_ref().is_none_or(|(_, stacks)| stacks.is_empty());
             self.end.get_or_insert_with(|| (shortened(line), Vec::new()));
         } else if WARNINGS.iter().any(|start| line.starts_with(start)) {
             // The warning about a changed term has no line break.

@@ -49,6 +49,8 @@ pub(super) const APPLY: Hook = (
     r"for (\w+) := range applyCh \{",
     "$0 ftqtap.FtqApply(applyCh, $1);",
 );
+/// Lets the student's `log.Fatal` end the process with a stack. Without one, a daemon would seem to hang.
+pub(super) const FATAL: Hook = ("log.Fatal", r"\blog\.Fatal((?:f|ln)?\()", "log.Panic$1");
 /// The hooks that not every year has.
 #[rustfmt::skip]
 pub(super) const WHERE_FOUND: [Hook; 4] = [

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Map, json};
 
 use super::hooks::{self, Hook};
+use super::stacks;
 
 const TAP: [(&str, &str); 3] = [
     ("ftq_tap.go", include_str!("tap.go")),
@@ -107,7 +108,10 @@ impl Layout {
         if self.daemon().is_some() {
             require(hooks::DAEMON, &mut files, &tester)?;
         }
-        for (_, code) in &mut files {
+        for (path, code) in &mut files {
+            if path.strip_prefix(&self.raft).is_ok_and(stacks::is_own) {
+                hooks::insert(hooks::FATAL, code);
+            }
             for hook in hooks::WHERE_FOUND {
                 hooks::insert(hook, code);
             }

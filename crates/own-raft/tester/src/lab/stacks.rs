@@ -78,6 +78,12 @@ pub(super) fn of_profile(text: &str) -> Vec<Stack> {
     text.split("\n\n").filter_map(stack).collect()
 }
 
+/// Reports whether a file of the lab's package is the student's work.
+pub(super) fn is_own(name: &Path) -> bool {
+    let name = name.to_string_lossy();
+    !name.ends_with("_test.go") && !OF_THE_COURSE.contains(&&*name)
+}
+
 /// The folder with the student's code.
 #[derive(Clone, Debug)]
 pub(super) struct Sources(pub(super) PathBuf);
@@ -85,12 +91,8 @@ pub(super) struct Sources(pub(super) PathBuf);
 impl Sources {
     /// Returns the frames in the student's files.
     pub(super) fn own<'a>(&self, frames: &'a [Frame]) -> Vec<&'a Frame> {
-        let is_own = |name: &Path| {
-            let name = name.to_string_lossy();
-            !name.ends_with("_test.go") && !OF_THE_COURSE.contains(&&*name)
-        };
-        let is_own = |frame: &&Frame| Path::new(&frame.path).strip_prefix(&self.0).is_ok_and(is_own);
-        frames.iter().filter(is_own).collect()
+        let is_in_own = |frame: &&Frame| Path::new(&frame.path).strip_prefix(&self.0).is_ok_and(is_own);
+        frames.iter().filter(is_in_own).collect()
     }
 
     /// Returns a place such as `raft.go:9 in ticker`.

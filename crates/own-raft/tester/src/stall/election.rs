@@ -221,7 +221,7 @@ impl Overthrow<'_> {
             || self.heard.is_some_and(|(_, before_us)| before_us < TIMER_US_MIN)
     }
 
-    fn lead(&self, leaders: usize) -> Lead {
+    fn lead(&self, phase: &Phase<'_>, leaders: usize) -> Lead {
         let (node, leader) = (self.request.request.from, name(self.leader.node));
         let cause = match self.heard {
             _ if node == self.leader.node => {
@@ -242,9 +242,17 @@ impl Overthrow<'_> {
                 name(node)
             ),
         };
+        let absent = (0..phase.nodes).find(|node| !phase.connected.contains(node) && !self.is_too_early());
+        let hint = absent.map(|node| {
+            format!(
+                "A call to the absent {} can take seconds, so no heartbeat may wait for it.",
+                name(node)
+            )
+        });
         let text = format!(
-            "No leader stays: {leaders} are elected one after another, although no node crashes or is cut off. {cause}"
+            "No leader stays: {leaders} are elected one after another, without a crash or a change of the links in between. {cause}"
         );
+        let text = Vec::from_iter([text].into_iter().chain(hint)).join(" ");
         let evidence = self.heard.map(|(append, _)| append).into_iter().chain([self.request]);
         Lead::at(node, self.request.at_us, text).with(evidence.map(Exchange::quote))
     }
@@ -298,12 +306,12 @@ pub(super) fn changes_too_often(phase: &Phase<'_>) -> Option<Lead> {
     let (leaders, all) = overthrows(phase);
     let early = all.iter().filter(|it| it.is_too_early()).count();
     let usual = all.iter().rfind(|it| it.is_too_early() == (2 * early >= all.len()))?;
-    (all.len() >= ATTEMPTS_MIN).then(|| usual.lead(leaders))
+    (all.len() >= ATTEMPTS_MIN).then(|| usual.lead(phase, leaders))
 }
 
 /// Like [`changes_too_often`], but only if a busy machine cannot explain it.
 pub(super) fn ignores_appends(phase: &Phase<'_>) -> Option<Lead> {
     let (leaders, all) = overthrows(phase);
     let early = Vec::from_iter(all.iter().filter(|it| it.is_too_early()));
-    (early.len() >= ATTEMPTS_MIN).then(|| early[0].lead(leaders))
+    (early.len() >= ATTEMPTS_MIN).then(|| early[0].lead(phase, leaders))
 }

@@ -6,6 +6,7 @@ use observed::Position;
 
 use super::phase::{Exchange, Leader, Phase, end_of, has_entries};
 use super::{ATTEMPTS_MIN, Lead, OVERDUE_US, duration};
+use crate::fields::Rpc;
 use crate::transcript::{Item, Word, name};
 use crate::translate::{Numbering, have_log_indexes};
 
@@ -26,12 +27,36 @@ pub(super) fn stops(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
     let it = Office::new(phase, leader);
     let any = |check: &dyn Fn(usize) -> Option<Lead>| it.followers().find_map(check);
     any(&|follower| it.is_silent_to(follower))
+        .or_else(|| any(&|follower| it.is_ignored_by(follower)))
         .or_else(|| any(&|follower| it.is_refused_by(follower)))
         .or_else(|| any(&|follower| it.repeats_snapshot_to(follower)))
         .or_else(|| it.keeps_command())
         .or_else(|| any(&|follower| it.leaves_behind(follower)))
         .or_else(|| it.does_not_commit())
         .or_else(|| it.is_not_applied())
+}
+
+/// Says whether a leader sends no entries for the writes of clients, or commits them in vain.
+pub(super) fn serves_no_write(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
+    let (node, mut appends) = (name(leader.node), phase.appends(leader));
+    let (first, last) = (appends.clone().next()?, appends.next_back()?);
+    let is_empty = |it: &Exchange<'_>| {
+        it.append()
+            .and_then(|it| it.entries.as_ref())
+            .is_some_and(Vec::is_empty)
+    };
+    let text = if phase.appends(leader).all(is_empty) {
+        format!(
+            "Nothing is replicated: clients write, but no append of {node} has an entry. Look at whether it logs their calls, and at which entries an append gets."
+        )
+    } else if first.append()?.commit < last.append()?.commit {
+        format!(
+            "Applying stops: {node} commits entries, but no write of a client succeeds. Look at how it applies them, and at who answers the client."
+        )
+    } else {
+        return None;
+    };
+    Some(Lead::at(leader.node, last.at_us, text).with([last.quote()]))
 }
 
 /// Finds an append in term 0, which has no leader.
@@ -136,6 +161,22 @@ impl<'a, 'b> Office<'a, 'b> {
             duration(self.phase.age(since_us))
         );
         (self.phase.age(since_us) >= 2 * OVERDUE_US).then(|| self.lead(since_us, text).with(last.map(Exchange::quote)))
+    }
+
+    /// Finds a follower that gets entries, and then sends nothing. A heartbeat alone may go without an answer.
+    fn is_ignored_by(&self, follower: usize) -> Option<Lead> {
+        let is_own =
+            |item: &Item| matches!(item, Item::Sent(sent) if sent.from == follower && sent.rpc != Rpc::Forwarded);
+        let spoke = self.phase.transcript.iter().rposition(|(_, item)| is_own(item));
+        let mut ignored = self.appends_to(follower).filter(|it| Some(it.position) > spoke);
+        let first = ignored.find(|it| it.arrived_us.is_some() && it.append().is_some_and(has_entries))?;
+        let text = format!(
+            "Replication stops: entries have reached {}, and it has not answered for {}. Look at whether each path of its handler replies, and whether it hangs.",
+            name(follower),
+            duration(self.phase.age(first.at_us))
+        );
+        (self.phase.age(first.at_us) >= 2 * OVERDUE_US)
+            .then(|| Lead::at(follower, first.at_us, text).with([first.quote()]))
     }
 
     fn is_refused_by(&self, follower: usize) -> Option<Lead> {

@@ -18,6 +18,8 @@ pub(crate) fn unread(transcript: &Transcript) -> Option<String> {
     let is_answer =
         |(_, item): &(u64, Item)| matches!(item, Item::Sent(sent) if matches!(sent.rpc, Rpc::Answer { .. }));
     let has_entries = any_append(|it| it.entries.as_ref().is_some_and(|entries| !entries.is_empty()));
+    // A node that dies or never replies leaves no message that could have another name.
+    let is_all_known = !any(&|rpc| matches!(rpc, Rpc::Other { .. }));
     let read = [
         (
             "last_log_index, last_log_term",
@@ -34,7 +36,10 @@ pub(crate) fn unread(transcript: &Transcript) -> Option<String> {
             has_entries || !any_append(|it| it.entries.is_none()),
         ),
         ("leader_commit", any_append(|it| it.commit.is_some())),
-        ("success", any(&|rpc| matches!(rpc, Rpc::Answer { is_vote: false, .. }))),
+        (
+            "success",
+            is_all_known || any(&|rpc| matches!(rpc, Rpc::Answer { is_vote: false, .. })),
+        ),
     ];
     let missing: Vec<&str> = read
         .iter()

@@ -1,6 +1,8 @@
 //! Tests recordings of a lab with orders of events that only a race produces, and with each kind of stall.
 
+mod entries;
 mod stalls;
+mod tap;
 
 use tester::LabTest;
 
@@ -129,4 +131,14 @@ fn a_leader_may_show_late_that_it_has_lost_an_entry_before_its_term() {
         (0, "call", &append(1, 3, (0, 0), 2)),
     ]);
     assert_eq!(test.first_mistake(), Ok(None));
+}
+
+#[test]
+fn the_first_stack_counts_however_many_daemons_die_before_it() {
+    for daemons in 1..4 {
+        let ends = "fatal error: unlock of unlocked mutex\n".repeat(daemons);
+        let stack = |line: u8| format!("goroutine 3 [running]:\nraft.(*Raft).Vote()\n\t/lab/raft.go:{line} +0x2\n");
+        let test = LabTest::of_lines(&format!("=== RUN T\n{ends}{}{ends}{}", stack(7), stack(9)));
+        assert_eq!(test.go_reports[0].evidence, ["raft.go:7 in Vote"]);
+    }
 }

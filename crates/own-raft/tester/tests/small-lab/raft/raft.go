@@ -4,6 +4,7 @@ package raft
 import (
 	"bytes"
 	"encoding/gob"
+	"log"
 
 	"lab/labrpc"
 )
@@ -159,6 +160,8 @@ func (r *Raft) RequestVote(ballot *Ballot, answer *Answer) {
 	defer r.save()
 	if bug == "hangs" {
 		select {}
+	} else if bug == "gives up" {
+		log.Fatalf("node %d gives up", r.me)
 	}
 	own := r.termAt(r.last())
 	isWorse := ballot.LastLogTerm < own || ballot.LastLogTerm == own && ballot.LastLogIndex < r.last()

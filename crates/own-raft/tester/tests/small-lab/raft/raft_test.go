@@ -100,6 +100,8 @@ func TestSlipRefusals(t *testing.T) {
 
 func TestHang(t *testing.T) { candidacy(begin(t, "hangs")) }
 
+func TestFatal(t *testing.T) { candidacy(begin(t, "gives up")) }
+
 func TestSlipIndex(t *testing.T) {
 	c := begin(t, "returns one index")
 	c.do(0, "stand")
