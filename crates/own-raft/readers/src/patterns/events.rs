@@ -213,7 +213,8 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
                 section.snapshots.hear(text);
             }
             let mut first = section.builder.run.events.len();
-            if !has_tests && complaints::is_panic(text) {
+            // Patterns that a person has written say themselves which line ends a node.
+            if patterns.is_guessed() && !has_tests && complaints::is_panic(text) {
                 let at_us = section.time_of(patterns, file, line);
                 section.stop(at_us, line);
             } else if let Some(TesterLine::Fails(text, guarantee)) = said {

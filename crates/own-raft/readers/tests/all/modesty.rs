@@ -246,3 +246,16 @@ fn a_test_of_the_course_without_debug_lines_points_to_the_lab_and_offers_no_empt
         assert_eq!(reading.patterns.unwrap().doubt(&files, &reading.runs), None);
     }
 }
+
+#[test]
+fn given_patterns_read_a_line_of_any_level() {
+    let patterns =
+        "node: node {node}\nterm: term {term}\nleader: became leader\nfollower: became follower\nstop: goes down\n";
+    for level in ["[INFO]", "[ERROR]", "[FATAL]", "level=fatal", "fatal error:"] {
+        let log = format!(
+            "10:00:01.000 node 1 became leader in term 2\n10:00:02.000 node 2 became follower in term 2\n10:00:03.000 {level} node 1 goes down\n"
+        );
+        let runs = try_read(&[("out.log", log)], Some(patterns)).unwrap().runs;
+        assert!(observed::reigns(&runs[0])[0].ended.is_some(), "{level}");
+    }
+}
