@@ -1,7 +1,8 @@
 //! Runs the `go test` of the Raft lab of MIT 6.824 and 6.5840, and records each test as a run.
 //!
 //! `overlay` adds the tap to copies of the lab's files. `output` follows what the tests print. `recording` turns the tap's lines into
-//! a transcript, which is translated like that of any other program. `findings` puts together what all of these tell.
+//! a transcript, which is translated like that of any other program. `contract` and `entries` judge what nodes tell the tester.
+//! `findings` puts together what all of these tell.
 //!
 //! *Architecture Invariant:* nothing here writes to the lab's folders, and the tap concludes nothing.
 

@@ -15,7 +15,7 @@ use crate::options::Options;
 use crate::problem::Problem;
 use crate::stall;
 use crate::stderr::LastWords;
-use crate::transcript::{Item, Sent, Transcript, name, node_named};
+use crate::transcript::{Item, Sent, Transcript, has_sent, name, node_named};
 use crate::translate::{translate, unread};
 
 /// How long a node has for `init`, as in Maelstrom.
@@ -384,15 +384,10 @@ impl<'a> Session<'a> {
         translate(&self.transcript, self.options.nodes)
     }
 
-    fn has_sent(&self, is_such: fn(&Rpc) -> bool) -> bool {
-        self.transcript
-            .iter()
-            .any(|(_, item)| matches!(item, Item::Sent(sent) if is_such(&sent.rpc)))
-    }
-
     /// Adds to the records where progress stops, unless a fault is in force or the messages are not those of Raft.
     pub(crate) fn add_stall(&self, records: &mut Vec<Record>, lacks_writes: bool) {
-        let is_understood = self.leader.is_some() || !self.has_sent(|rpc| matches!(rpc, Rpc::Other { .. }));
+        let is_understood =
+            self.leader.is_some() || !has_sent(&self.transcript, |rpc| matches!(rpc, Rpc::Other { .. }));
         let last_change = records.iter().rfind(|it| it.kind == "fault" || it.kind == "heal");
         if is_understood && last_change.is_none_or(|it| it.kind == "heal") {
             let (nodes, end_us) = (self.options.nodes, self.now_us());
@@ -409,10 +404,10 @@ impl<'a> Session<'a> {
             .mistakes
             .values()
             .map(|(sentence, count)| format!("{sentence} (count: {count})"));
-        let has_others = self.has_sent(|rpc| matches!(rpc, Rpc::Other { .. }));
-        let stands = self.has_sent(|rpc| matches!(rpc, Rpc::RequestVote { .. }));
+        let has_others = has_sent(&self.transcript, |rpc| matches!(rpc, Rpc::Other { .. }));
+        let stands = has_sent(&self.transcript, |rpc| matches!(rpc, Rpc::RequestVote { .. }));
         // If all messages are those of elections, nobody has won.
-        let unrecognised = (self.leader.is_none() && self.has_sent(|_| true) && (has_others || !stands)).then(|| {
+        let unrecognised = (self.leader.is_none() && has_sent(&self.transcript, |_| true) && (has_others || !stands)).then(|| {
             "no message has the fields of an append, so the faults are not aimed at a leader, and only the answers to clients are judged. \
              If this is a Raft, name its fields with --fields"
                 .to_owned()

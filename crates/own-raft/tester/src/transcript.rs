@@ -144,6 +144,13 @@ impl fmt::Display for Word {
 /// The items with their times, in microseconds since the start.
 pub(crate) type Transcript = Vec<(u64, Item)>;
 
+/// Reports whether any node has sent such a message.
+pub(crate) fn has_sent(transcript: &Transcript, is_such: impl Fn(&Rpc) -> bool) -> bool {
+    transcript
+        .iter()
+        .any(|(_, item)| matches!(item, Item::Sent(sent) if is_such(&sent.rpc)))
+}
+
 /// Returns the name of a node in messages.
 pub(crate) fn name(node: usize) -> String {
     format!("n{node}")

@@ -36,8 +36,8 @@ struct Node<'a> {
     /// Since its start: the last message on its channel, and the last command there.
     applied: Option<&'a Applied>,
     command: Option<&'a Applied>,
-    /// The time of its latest crash, and of the start after it.
-    crashed_us: Option<u64>,
+    has_crashed: bool,
+    /// The time of its start after its latest crash.
     restarted_us: Option<u64>,
     /// The indexes of the snapshots that it has taken or got.
     snapshots: BTreeSet<u64>,
@@ -75,7 +75,7 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
                     );
                     causes.push(Lead::at(*node, *at_us, text));
                 }
-                (it.applied, it.command, it.crashed_us, it.restarted_us) = (None, None, Some(*at_us), None);
+                (it.applied, it.command, it.has_crashed, it.restarted_us) = (None, None, true, None);
                 if let Some((saved_us, word @ Word::Saved { place, .. })) = it.emptied.take() {
                     let text = format!(
                         "{} saves its state without its snapshot, and then crashes. Each save needs the current snapshot, also after a restart.",
@@ -133,7 +133,7 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
             },
             Item::Record(record) if record.kind == "start" => {
                 if let Some(node) = record.node.as_str().and_then(|it| node_named(it, nodes.len())) {
-                    nodes[node].restarted_us = nodes[node].crashed_us.and(Some(*at_us));
+                    nodes[node].restarted_us = nodes[node].has_crashed.then_some(*at_us);
                 }
             }
             _ => {}
@@ -152,7 +152,7 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
             .values()
             .filter_map(|(at_us, it)| Some((*at_us, *it, is_shifted(it)?))),
     );
-    let has_restart = nodes.iter().any(|it| it.crashed_us.is_some());
+    let has_restart = nodes.iter().any(|it| it.has_crashed);
     if let Some((at_us, applied, word)) = shifted
         .iter()
         .min_by_key(|(at_us, it, _)| (*at_us, it.index))

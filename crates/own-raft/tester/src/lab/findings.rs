@@ -9,7 +9,7 @@ use super::stacks::{self, Sources};
 use super::{contract, entries};
 use crate::fields::{Fields, Rpc};
 use crate::stall::{self, Lead, duration};
-use crate::transcript::{Item, name};
+use crate::transcript::{has_sent, name};
 use crate::translate::{translate, unread};
 
 /// A call that lasts so long probably waits forever.
@@ -60,13 +60,9 @@ impl LabTest {
         } = contract::check(recording, sources);
         let (nodes, connected, hang) = (recording.lives.len(), recording.connected(), hang(recording, sources));
         let hangs = hang.is_some();
-        let has_sent = |is_such: fn(&Rpc) -> bool| {
-            transcript
-                .iter()
-                .any(|(_, item)| matches!(item, Item::Sent(sent) if is_such(&sent.rpc)))
-        };
-        let has_append = has_sent(|rpc| matches!(rpc, Rpc::Append(_)));
-        let lacks_names = !has_append && has_sent(|rpc| matches!(rpc, Rpc::Other { may_have_entries: true }));
+        let has_append = has_sent(transcript, |rpc| matches!(rpc, Rpc::Append(_)));
+        let lacks_names =
+            !has_append && has_sent(transcript, |rpc| matches!(rpc, Rpc::Other { may_have_entries: true }));
         let stall = match &failure {
             // Without the appends, it would seem that nobody leads.
             _ if recording.is_cut || lacks_names && !hangs => None,
@@ -100,7 +96,7 @@ impl LabTest {
                 lead.add_to(&mut records, kind, end_us);
             }
         }
-        let has_rpc = has_sent(|_| true);
+        let has_rpc = has_sent(transcript, |_| true);
         let warnings = [
             unread(transcript).filter(|_| !hangs),
             (!has_rpc).then(|| "no node has sent an RPC".to_owned()),

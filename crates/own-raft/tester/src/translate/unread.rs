@@ -2,16 +2,12 @@
 
 use super::numbering::Numbering;
 use crate::fields::{Append, Rpc};
-use crate::transcript::{Item, Transcript};
+use crate::transcript::{Item, Transcript, has_sent};
 
 /// Returns a sentence about the fields that stay unread in a run with appends.
 pub(crate) fn unread(transcript: &Transcript) -> Option<String> {
-    let any = |fits: &dyn Fn(&Rpc) -> bool| {
-        transcript
-            .iter()
-            .any(|(_, item)| matches!(item, Item::Sent(sent) if fits(&sent.rpc)))
-    };
-    let any_append = |fits: fn(&Append) -> bool| any(&|rpc| matches!(rpc, Rpc::Append(append) if fits(append)));
+    let any_append =
+        |fits: fn(&Append) -> bool| has_sent(transcript, |rpc| matches!(rpc, Rpc::Append(append) if fits(append)));
     // Some programs grant a vote with `success`. Such an answer comes before the first append.
     let is_append = |(_, item): &(u64, Item)| matches!(item, Item::Sent(sent) if matches!(sent.rpc, Rpc::Append(_)));
     let (election, _) = transcript.split_at(transcript.iter().position(is_append)?);
@@ -19,15 +15,16 @@ pub(crate) fn unread(transcript: &Transcript) -> Option<String> {
         |(_, item): &(u64, Item)| matches!(item, Item::Sent(sent) if matches!(sent.rpc, Rpc::Answer { .. }));
     let has_entries = any_append(|it| it.entries.as_ref().is_some_and(|entries| !entries.is_empty()));
     // A node that dies or never replies leaves no message that could have another name.
-    let is_all_known = !any(&|rpc| matches!(rpc, Rpc::Other { .. }));
+    let is_all_known = !has_sent(transcript, |rpc| matches!(rpc, Rpc::Other { .. }));
     let read = [
         (
             "last_log_index, last_log_term",
-            any(&|rpc| matches!(rpc, Rpc::RequestVote { .. })),
+            has_sent(transcript, |rpc| matches!(rpc, Rpc::RequestVote { .. })),
         ),
         (
             "vote_granted",
-            election.iter().any(is_answer) || any(&|rpc| matches!(rpc, Rpc::Answer { is_vote: true, .. })),
+            election.iter().any(is_answer)
+                || has_sent(transcript, |rpc| matches!(rpc, Rpc::Answer { is_vote: true, .. })),
         ),
         ("prev_log_index", any_append(|it| it.previous_index.is_some())),
         ("prev_log_term", !Numbering::of(transcript).lacks_previous_terms),
@@ -38,7 +35,7 @@ pub(crate) fn unread(transcript: &Transcript) -> Option<String> {
         ("leader_commit", any_append(|it| it.commit.is_some())),
         (
             "success",
-            is_all_known || any(&|rpc| matches!(rpc, Rpc::Answer { is_vote: false, .. })),
+            is_all_known || has_sent(transcript, |rpc| matches!(rpc, Rpc::Answer { is_vote: false, .. })),
         ),
     ];
     let missing: Vec<&str> = read
