@@ -52,12 +52,10 @@ fn lab_with(changes: &[(&str, &str)]) -> TempDir {
     lab_of(&FILES, changes)
 }
 
-/// Returns the lab in the layout of 2026.
-fn lab_with_daemons() -> TempDir {
-    lab_of(
-        &[&FILES[..5], &OF_DAEMONS].concat(),
-        &[("src/daemons/", "src/"), ("src/raft/", "src/raft1/")],
-    )
+/// Returns the lab in the layout of 2026, after these replacements.
+fn lab_with_daemons(changes: &[(&str, &str)]) -> TempDir {
+    let moves = [("src/daemons/", "src/"), ("src/raft/", "src/raft1/")];
+    lab_of(&[&FILES[..5], &OF_DAEMONS].concat(), &[&moves, changes].concat())
 }
 
 /// Returns the path and the content of each file below `src`.
@@ -110,7 +108,7 @@ fn a_correct_lab_is_recorded_and_not_accused_in_each_layout() {
         lab_with(&[]),
         lab_with(&newer),
         lab_with(&without_module),
-        lab_with_daemons(),
+        lab_with_daemons(&[]),
     ] {
         let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Correct"]).run());
         assert_eq!((code, verdicts(&result)), (0, vec!["ok"; 4]), "{result}");
@@ -126,7 +124,7 @@ fn a_correct_lab_is_recorded_and_not_accused_in_each_layout() {
 #[test]
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
-    for lab in [lab_with(&[]), lab_with_daemons()] {
+    for lab in [lab_with(&[]), lab_with_daemons(&[])] {
         let (before, folder) = (files_of(&lab), lab.path());
         let (code, result) = json_of(&ftq_lab(folder, &["--json", "--", "-run", "Bug"]).run());
         assert_eq!(
@@ -166,17 +164,26 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
 #[test]
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn a_node_that_ends_its_own_process_is_shown_with_its_message_and_its_line() {
-    for lab in [lab_with(&[]), lab_with_daemons()] {
-        let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Fatal"]).run());
-        assert_eq!((code, verdicts(&result)), (1, vec!["fail"]), "{result}");
-        assert_says(
-            &result,
-            &[
-                ("0/go_reports/0/text", "node 1 gives up"),
-                ("0/go_reports/0/node", "n1"),
-                ("0/go_reports/0/evidence/0", "in RequestVote: log.Fatalf("),
-            ],
-        );
+    let exit = [
+        (r#"log.Fatalf("node %d gives up", r.me)"#, "os.Exit(3)"),
+        ("\"encoding/gob\"\n\t\"log\"", "\"encoding/gob\"\n\t\"os\""),
+    ];
+    for (changes, message, line) in [
+        (&[][..], "node 1 gives up", "in RequestVote: log.Fatalf("),
+        (&exit, "your code calls os.Exit", "in RequestVote: os.Exit(3)"),
+    ] {
+        for lab in [lab_with(changes), lab_with_daemons(changes)] {
+            let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Fatal"]).run());
+            assert_eq!((code, verdicts(&result)), (1, vec!["fail"]), "{result}");
+            assert_says(
+                &result,
+                &[
+                    ("0/go_reports/0/text", message),
+                    ("0/go_reports/0/node", "n1"),
+                    ("0/go_reports/0/evidence/0", line),
+                ],
+            );
+        }
     }
 }
 
@@ -190,7 +197,7 @@ fn processes_in(folder: &Path) -> usize {
 #[test]
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn what_a_node_tells_the_tester_is_judged_too() {
-    for lab in [lab_with(&[]), lab_with_daemons()] {
+    for lab in [lab_with(&[]), lab_with_daemons(&[])] {
         let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Slip|NoNode"]).run());
         let expected = [
             "wrong", "wrong", "fail", "wrong", "wrong", "fail", "fail", "ok", "unseen",
@@ -223,7 +230,7 @@ fn what_a_node_tells_the_tester_is_judged_too() {
 #[test]
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn a_hang_and_a_race_show_the_students_lines() {
-    for lab in [lab_with(&[]), lab_with_daemons()] {
+    for lab in [lab_with(&[]), lab_with_daemons(&[])] {
         let (code, result) = json_of(
             &ftq_lab(
                 lab.path(),
@@ -310,7 +317,7 @@ fn our_go_code_is_formatted_and_vetted() {
         )
         .unwrap();
     }
-    for lab in [lab, lab_with_daemons()] {
+    for lab in [lab, lab_with_daemons(&[])] {
         let mut vet = command("go");
         vet.args(["vet", "./..."]).current_dir(lab.path().join("src"));
         vet.env("GOCACHE", temporary("go-cache")).succeed();
@@ -320,7 +327,10 @@ fn our_go_code_is_formatted_and_vetted() {
 #[test]
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn the_walk_through_of_a_red_test_has_its_output() {
-    let (page, lab) = (include_str!("../../../../docs/learn/raft-lab.md"), lab_with_daemons());
+    let (page, lab) = (
+        include_str!("../../../../docs/learn/raft-lab.md"),
+        lab_with_daemons(&[]),
+    );
     assert_prints_as_in(page, "lab --out runs", |arguments| {
         ftq_lab(&lab.path().join("src"), arguments).run()
     });

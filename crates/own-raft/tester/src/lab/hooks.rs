@@ -49,8 +49,13 @@ pub(super) const APPLY: Hook = (
     r"for (\w+) := range applyCh \{",
     "$0 ftqtap.FtqApply(applyCh, $1);",
 );
-/// Lets the student's `log.Fatal` end the process with a stack. Without one, a daemon would seem to hang.
-pub(super) const FATAL: Hook = ("log.Fatal", r"\blog\.Fatal((?:f|ln)?\()", "log.Panic$1");
+/// These let the student's code end its process only with a stack. Without one, a daemon would seem to hang.
+#[rustfmt::skip]
+pub(super) const EXITS: [Hook; 2] = [
+    ("log.Fatal", r"\blog\.Fatal((?:f|ln)?\()", "log.Panic$1"),
+    // The call stays, or its import could be unused. Only a whole statement counts: in a string, the quotation marks would not compile.
+    ("os.Exit", r"((?:^|[{;])[ \t]*)(os\.Exit\([\w.+-]*\)[ \t\r]*(?:$|[};]|//))", r#"${1}panic("your code calls os.Exit"); $2"#),
+];
 /// The hooks that not every year has.
 #[rustfmt::skip]
 pub(super) const WHERE_FOUND: [Hook; 4] = [
@@ -135,6 +140,24 @@ pub(super) fn move_sockets(code: &mut Vec<u8>, folder: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_exit_panics_first_unless_it_is_only_mentioned() {
+        for (line, panics) in [
+            ("\t\tos.Exit(1)\n", true),
+            ("os.Exit(-1)\r\n", true),
+            ("\tos.Exit(status) // give up\n", true),
+            ("\tif !ok { os.Exit(2) }\n", true),
+            ("\t// os.Exit(1)\n", false),
+            ("\tprintln(\"next; os.Exit(1) follows\")\n", false),
+        ] {
+            let mut code = line.as_bytes().to_vec();
+            insert(EXITS[1], &mut code);
+            let code = String::from_utf8(code).unwrap();
+            assert_eq!(code.contains("panic("), panics, "{code}");
+            assert_eq!(code.replace(r#"panic("your code calls os.Exit"); "#, ""), line);
+        }
+    }
 
     #[test]
     fn results_get_names_however_they_are_written() {

@@ -110,7 +110,9 @@ impl Layout {
         }
         for (path, code) in &mut files {
             if path.strip_prefix(&self.raft).is_ok_and(stacks::is_own) {
-                hooks::insert(hooks::FATAL, code);
+                for hook in hooks::EXITS {
+                    hooks::insert(hook, code);
+                }
             }
             for hook in hooks::WHERE_FOUND {
                 hooks::insert(hook, code);
