@@ -65,10 +65,10 @@ const WATCH_PILLS: &str = "
         fillText.call(context, word, x, y);
     };";
 
-/// Waits until no frame is due, because things make way for each other over a few frames. In a task, time may run, so the page never stands.
+/// Waits until no frame is due, because things make way for each other over a few frames.
 pub(crate) fn until_arranged(page: &Page) {
     page.eval(
-        "const isArranged = () => document.querySelector('[data-still], .lesson .goal');
+        "const isArranged = () => document.querySelector('[data-still]');
          for (let frame = 0; frame < 6 || !isArranged(); frame++) await new Promise(requestAnimationFrame);",
     );
 }
