@@ -2,6 +2,7 @@
 
 use tests::{drive, eventually, wait_until};
 
+use crate::geometry::until_arranged;
 use crate::learning::says;
 use crate::simple_layout::{first_screen, flaws};
 use crate::slow_motion::{has_items, nodes, set_pace, story_of};
@@ -25,6 +26,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
             });
         };
         is_beside(old);
+        until_arranged(page);
         assert_eq!(flaws(page), [""; 0]);
         page.click(".you");
         page.press("\u{e014}");

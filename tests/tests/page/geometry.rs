@@ -65,11 +65,12 @@ const WATCH_PILLS: &str = "
         fillText.call(context, word, x, y);
     };";
 
-/// Waits until no frame is due, because things make way for each other over a few frames.
+/// Waits until no frame is due and nothing glides. Things make way for each other over a few frames, and once more after a glide.
 pub(crate) fn until_arranged(page: &Page) {
     page.eval(
-        "const isArranged = () => document.querySelector('[data-still]');
-         for (let frame = 0; frame < 6 || !isArranged(); frame++) await new Promise(requestAnimationFrame);",
+        "const isStill = () => document.querySelector('[data-still]');
+         const glides = () => document.getAnimations().some((it) => it instanceof CSSTransition);
+         for (let calm = 0; calm < 6 || !isStill(); calm = glides() ? 0 : calm + 1) await new Promise(requestAnimationFrame);",
     );
 }
 

@@ -153,6 +153,7 @@ fn an_election_is_stepped_through_in_the_code_and_a_sentence_leads_into_its_mess
         page.click(".pace [data-do=why]");
         says(page, ".answer h3", "becomes leader");
         says(page, ".answer .card-code", "tally.is_enough()true");
+        until_arranged(page);
         assert_eq!(flaws(page), [""; 0]);
         key(page, Key::Left);
         wait_until(10.0, "the rule of the sentence before", || {

@@ -33,7 +33,7 @@ const REST: (f64, f64) = (1.0, 250.0);
 const LIVELY_MS: f64 = 1_000.0;
 /// The pause between two frames while the page dozes, in wall milliseconds. The clock must be read this often.
 const DOZE_MS: i32 = node::clock::WAKE_MS_MAX as i32;
-/// The attribute of the root while no frame is due: everything has found its place, and a picture of the page can be taken.
+/// The attribute of the root while no frame is due. A transition of the style sheet can still run, and ask for a frame at its end.
 const STILL: &str = "data-still";
 
 /// What is drawn in each frame, and when.
