@@ -22,6 +22,32 @@ pub(crate) fn waits_with(page: &Page, words: &str) {
 }
 
 #[test]
+fn what_stands_beside_you_covers_nothing_in_a_window_of_any_width() {
+    drive("?view=simple&nodes=1&learn=half-is-enough", |page| {
+        set_pace(page, "off");
+        waits_with(page, "Your move.");
+        let mut found = Vec::new();
+        for (selector, words) in MOVES {
+            page.resize(1440, 900);
+            page.click(selector);
+            waits_with(page, words);
+            // After each leap to a wide window and back, *You* glide a long way.
+            for width in (340..=600)
+                .step_by(20)
+                .zip((640..).step_by(60))
+                .flat_map(<[u32; 2]>::from)
+            {
+                page.resize(width, 800);
+                until_arranged(page);
+                found.extend(flaws(page).iter().map(|flaw| format!("{words}, {width} px: {flaw}")));
+            }
+        }
+        page.find(".tickets .receipt");
+        assert!(found.is_empty(), "{found:#?}");
+    });
+}
+
+#[test]
 fn the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link() {
     // With these timers, a busy machine causes no election.
     let query = "?view=simple&election_min=1000&election_max=2000&heartbeat=300";

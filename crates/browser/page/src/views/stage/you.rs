@@ -263,11 +263,11 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
     Some(free.map_or(wanted, in_parts))
 }
 
-/// Moves the tickets off the nodes and their words, but not across a wall from `place`. Returns whether they have moved.
+/// Moves the tickets off the nodes, their words and their buttons, but not across a wall from `place`. Returns whether they have moved.
 fn clear_tickets(you: &web_sys::HtmlElement, place: Point, walls: &[Group]) -> Option<bool> {
     let (ring, tickets) = (you.closest(".ring-stage").ok()??, you.next_element_sibling()?);
     tickets.first_element_child()?;
-    let mut room = Room::around(&ring, ".side-size, .you, .you-says");
+    let mut room = Room::around(&ring, ".node-more, .side-size, .you, .you-says");
     room.avoid_corners(&ring);
     let width = f64::from(ring.client_width());
     let is_beside = |(x, y): Point| are_on_one_side(walls, (x / width, y / width), place);
