@@ -165,12 +165,15 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn a_node_that_ends_its_own_process_is_shown_with_its_message_and_its_line() {
     let exit = [
-        (r#"log.Fatalf("node %d gives up", r.me)"#, "os.Exit(3)"),
+        (
+            r#"log.Fatalf("node %d gives up", r.me)"#,
+            r#"os.Exit(len("{ os.Exit(1) }"))"#,
+        ),
         ("\"encoding/gob\"\n\t\"log\"", "\"encoding/gob\"\n\t\"os\""),
     ];
     for (changes, message, line) in [
         (&[][..], "node 1 gives up", "in RequestVote: log.Fatalf("),
-        (&exit, "your code calls os.Exit", "in RequestVote: os.Exit(3)"),
+        (&exit, "your code calls os.Exit", "in RequestVote: os.Exit(len("),
     ] {
         for lab in [lab_with(changes), lab_with_daemons(changes)] {
             let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Fatal"]).run());

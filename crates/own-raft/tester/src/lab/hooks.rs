@@ -49,13 +49,6 @@ pub(super) const APPLY: Hook = (
     r"for (\w+) := range applyCh \{",
     "$0 ftqtap.FtqApply(applyCh, $1);",
 );
-/// These let the student's code end its process only with a stack. Without one, a daemon would seem to hang.
-#[rustfmt::skip]
-pub(super) const EXITS: [Hook; 2] = [
-    ("log.Fatal", r"\blog\.Fatal((?:f|ln)?\()", "log.Panic$1"),
-    // The call stays, or its import could be unused. Only a whole statement counts: in a string, the quotation marks would not compile.
-    ("os.Exit", r"((?:^|[{;])[ \t]*)(os\.Exit\([\w.+-]*\)[ \t\r]*(?:$|[};]|//))", r#"${1}panic("your code calls os.Exit"); $2"#),
-];
 /// The hooks that not every year has.
 #[rustfmt::skip]
 pub(super) const WHERE_FOUND: [Hook; 4] = [
@@ -80,6 +73,21 @@ pub(super) fn insert((_, expression, replacement): Hook, code: &mut Vec<u8>) -> 
         *code = expression.replace_all(code, replacement.as_bytes()).into_owned();
     }
     fits
+}
+
+/// Lets the student's code end its process only with a stack. Without one, a daemon would seem to hang.
+pub(super) fn panic_at_exits(code: &mut Vec<u8>) {
+    // These are matched only to be passed over: strings, runes, comments, and calls that are no statements of their own.
+    let others =
+        r#""(?:\\.|[^"\\\n])*"|`[^`]*`|'(?:\\.|[^'\\\n])*'|//.*|/\*(?s:.*?)\*/|(?:\b(?:defer|go)\s+|\.)os\.Exit"#;
+    let parts = compiled(&format!(r"{others}|\b(os\.Exit\()|\blog\.Fatal((?:f|ln)?\()"));
+    let hooked = parts.replace_all(code, |found: &Captures<'_>| match (found.get(1), found.get(2)) {
+        // The call stays, or its import could be unused.
+        (Some(call), _) => [br#"panic("your code calls os.Exit"); "#, call.as_bytes()].concat(),
+        (_, Some(end)) => [b"log.Panic", end.as_bytes()].concat(),
+        _ => found[0].to_vec(),
+    });
+    *code = hooked.into_owned();
 }
 
 /// Lets `Start` and `GetState` tell their results. For that, the results need names: `(int, bool)` becomes `(ftq0 int, ftq1 bool)`.
@@ -141,21 +149,48 @@ pub(super) fn move_sockets(code: &mut Vec<u8>, folder: &str) {
 mod tests {
     use super::*;
 
+    /// Returns a line with `PANIC` for what the hook has put before a call.
+    fn with_panics(line: &str) -> String {
+        let mut code = line.as_bytes().to_vec();
+        panic_at_exits(&mut code);
+        (String::from_utf8(code).unwrap()).replace(r#"panic("your code calls os.Exit"); "#, "PANIC ")
+    }
+
     #[test]
     fn an_exit_panics_first_unless_it_is_only_mentioned() {
-        for (line, panics) in [
-            ("\t\tos.Exit(1)\n", true),
-            ("os.Exit(-1)\r\n", true),
-            ("\tos.Exit(status) // give up\n", true),
-            ("\tif !ok { os.Exit(2) }\n", true),
-            ("\t// os.Exit(1)\n", false),
-            ("\tprintln(\"next; os.Exit(1) follows\")\n", false),
-        ] {
-            let mut code = line.as_bytes().to_vec();
-            insert(EXITS[1], &mut code);
-            let code = String::from_utf8(code).unwrap();
-            assert_eq!(code.contains("panic("), panics, "{code}");
-            assert_eq!(code.replace(r#"panic("your code calls os.Exit"); "#, ""), line);
+        let calls = [
+            ("os.Exit(1)", "PANIC os.Exit(1)"),
+            ("os.Exit(int(code) + 1)", "PANIC os.Exit(int(code) + 1)"),
+            ("log.Fatal(err)", "log.Panic(err)"),
+            ("log.Fatalln(a, b)", "log.Panicln(a, b)"),
+        ];
+        let statements = [
+            "\t\tCALL\r\n",
+            "CALL // don't go on",
+            "if !ok { CALL }",
+            "case 1: CALL",
+            r#"if c == '"' { CALL; println("") }"#,
+            r#"println("http://a\\", `\`, "\""); CALL; println("")"#,
+            "/* it's over */ CALL /* really */",
+            "// a ` of its own\nCALL\n// `",
+        ];
+        let mentions = [
+            "// if !ok { CALL }",
+            "/*\nCALL\n*/",
+            r#"println("{ CALL }")"#,
+            r#"println("\"; CALL;")"#,
+            "println(`\nCALL\n`)",
+        ];
+        for (call, hooked) in calls {
+            for line in statements {
+                assert_eq!(with_panics(&line.replace("CALL", call)), line.replace("CALL", hooked));
+            }
+            for line in mentions.map(|line| line.replace("CALL", call)) {
+                assert_eq!(with_panics(&line), line);
+            }
+        }
+        for line in ["defer os.Exit(1)", "go os.Exit(1)", "r.os.Exit(1)", "chaos.Exit(1)"] {
+            assert_eq!(with_panics(line), line);
         }
     }
 

@@ -110,9 +110,7 @@ impl Layout {
         }
         for (path, code) in &mut files {
             if path.strip_prefix(&self.raft).is_ok_and(stacks::is_own) {
-                for hook in hooks::EXITS {
-                    hooks::insert(hook, code);
-                }
+                hooks::panic_at_exits(code);
             }
             for hook in hooks::WHERE_FOUND {
                 hooks::insert(hook, code);
