@@ -70,7 +70,7 @@ pub(super) fn without_leader(phase: &Phase<'_>, first_term: u64) -> Option<Lead>
     }
     if all.is_empty() || phase.age(latest_us) >= 4 * OVERDUE_US {
         let text = format!(
-            "Nobody stands: no connected node has asked for a vote for {}. {} could win. Look at its election timer.",
+            "Nobody stands: no connected node has asked for a vote for {}. {} has a log that is new enough to win. Look at its election timer.",
             duration(phase.age(latest_us)),
             name(best)
         );
