@@ -64,7 +64,6 @@ class Node:
         if time.monotonic() < self.deadline:
             return
         if self.role == "leader":
-            self.deadline = time.monotonic() + 0.04
             self.beats += 1
             most = 0 if "beat" in sys.argv and self.beats % 2 else 16 if "batch" in sys.argv else None
             follows_match = "match-beat" in sys.argv and time.monotonic() > self.beat_at + 0.5
@@ -74,6 +73,9 @@ class Node:
                 before = self.match[peer] if follows_match else self.next[peer] - 1
                 fields = {"prevLogIndex": before, "prevLogTerm": self.term_at(before), "leaderCommit": self.commit}
                 self.send(peer, type="ae", term=self.term, entries=self.log[before + 1 :][:most], **fields)
+            # The first answer brings the next round forward. Without waiting for one, a leader would flood a busy machine.
+            self.round_at, self.round_end = time.monotonic(), self.sent
+            self.deadline = self.round_at + 0.2
             return
         self.role, self.term, self.voted, self.votes = "candidate", self.term + 1, self.me, {self.me}
         self.wait()
@@ -131,6 +133,8 @@ class Node:
         peer = message["src"]
         if self.role != "leader" or body["term"] != self.term:
             return
+        if body["in_reply_to"] > self.round_end - len(self.peers):
+            self.deadline = self.round_at + 0.04
         if not body["success"]:
             self.next[peer] = max(self.next[peer] - 20, 0)
             return
