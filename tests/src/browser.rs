@@ -218,6 +218,10 @@ fn capabilities(engine: Engine, manners: Manners, shell: Option<&Path>) -> Capab
                     "network.cookie.cookieBehavior": if blocks { BLOCKED } else { FIREFOX_ALLOWED },
                     // The driver lifts the finger in a second step. On a busy machine, half a second would make it a long press.
                     "ui.click_hold_context_menus.delay": 60_000,
+                    // The list of downloads would open and take the focus, also from the next test's page. A page without
+                    // the focus gets keys, but no `change` and no `blur`.
+                    "browser.download.alwaysOpenPanel": false,
+                    "browser.download.panel.shown": true,
                 },
             },
         }),
