@@ -16,8 +16,10 @@ use crate::time::past;
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
 /// The releases with a link to a run, and with programs for the page; oldest first.
 const RELEASES: [&str; 3] = ["e68f273", "e1f0757", "fd78344a"];
-/// The release with links to episodes.
-const WITH_EPISODES: &str = "253b8432";
+/// The later releases, which have links to episodes.
+const WITH_EPISODES: [&str; 2] = ["253b8432", "a5220e04"];
+/// The latest release. It has a dare.
+const LATEST: &str = "a5220e04";
 
 /// The longest time until an opened page shows the effect of something, in seconds.
 const SECONDS_MAX: f64 = 20.0;
@@ -63,6 +65,14 @@ fn store(page: &Page, cluster: &str, files: &[(String, Vec<u8>)]) {
            await file.close();
          }}",
         json!(files)
+    ));
+}
+
+/// Writes these keys into the local storage, and marks the private files as those of this site.
+fn store_keys(page: &Page, keys: &Value) {
+    page.eval(&format!(
+        "for (const [key, text] of Object.entries({keys})) localStorage.setItem(key, text);
+         await (await navigator.storage.getDirectory()).getFileHandle('ftqueue-first%2F', {{ create: true }});"
     ));
 }
 
@@ -113,7 +123,7 @@ fn the_clusters_that_a_browser_stored_with_later_releases_continue_with_their_me
     RELEASES
         .into_iter()
         .skip(1)
-        .chain([WITH_EPISODES])
+        .chain(WITH_EPISODES)
         .for_each(continue_with_members);
 }
 
@@ -121,10 +131,7 @@ fn continue_with_members(release: &str) {
     visit("?nodes=1&start=none", |page| {
         store(page, "cluster-0-n5", &private_files(release));
         let keys = read_json(release, "local-storage.json");
-        page.eval(&format!(
-            "for (const [key, text] of Object.entries({keys})) localStorage.setItem(key, text);
-             await (await navigator.storage.getDirectory()).getFileHandle('ftqueue-first%2F', {{ create: true }});"
-        ));
+        store_keys(page, &keys);
         page.go("?snapshot=10");
         has_every_queue(page, [1, 3, 4, 5, 6], (2, 47));
         // The page may add lines, but it loses none.
@@ -166,8 +173,12 @@ fn open_link(release: &str) {
 
 #[test]
 fn links_to_an_episode_and_a_what_if_have_their_winners() {
-    let [episode, what_if] = ["episode-link.txt", "what-if-link.txt"].map(|name| read(WITH_EPISODES, name));
-    let winners = read_json(WITH_EPISODES, "winners.json");
+    WITH_EPISODES.into_iter().for_each(play_episode_and_what_if);
+}
+
+fn play_episode_and_what_if(release: &str) {
+    let [episode, what_if] = ["episode-link.txt", "what-if-link.txt"].map(|name| read(release, name));
+    let winners = read_json(release, "winners.json");
     visit(&format!("?nodes=1{}", what_if.trim_end()), |page| {
         let difference = format!(
             "Node {} leads instead of Node {}.",
@@ -184,6 +195,22 @@ fn links_to_an_episode_and_a_what_if_have_their_winners() {
         );
         // A notice would say that the states differ.
         assert_eq!(page.text(".notices"), "");
+    });
+}
+
+#[test]
+fn the_link_of_a_dare_plays_and_a_dare_that_was_won_counts_as_won() {
+    let link = read(LATEST, "dare-link.txt");
+    visit(&format!("?nodes=1{}", link.trim_end()), |page| {
+        says(page, "#side-by-side[open]", "FTQueue shows Raft");
+        page.click("#side-by-side[open] [data-do=pair-skip]");
+        says(page, ".pair-ending", "With the rule, the same moves do no harm.");
+        assert_eq!(page.text(".notices"), "");
+
+        page.load(&format!("{}icons/icon.svg", page.address()));
+        store_keys(page, &read_json(LATEST, "dare-local-storage.json"));
+        page.go("?view=simple&nodes=1&learn=half-is-enough");
+        says(page, ".dare-progress", "1 of 5 rules done.");
     });
 }
 
@@ -213,7 +240,7 @@ fn scripts_for_each_release_run() {
             "const status = await ftqueue.status();
              const now = {{ functions: ftqueue, status, node: status.nodes[0], submit: await ftqueue.submit('get_qid 7') }};
              return Object.entries({}).flatMap(([of, names]) => names.filter(name => !(name in now[of])));",
-            read(WITH_EPISODES, "console.json")
+            read(LATEST, "console.json")
         ));
         assert_eq!(missing, json!([]));
     });

@@ -24,11 +24,11 @@ use crate::servers::Servers;
 use crate::tools::{FTQ, ftq_command};
 
 /// The releases, oldest first.
-const RELEASES: [&str; 4] = ["e68f273", "e1f0757", "fd78344a", "253b8432"];
+const RELEASES: [&str; 5] = ["e68f273", "e1f0757", "fd78344a", "253b8432", "a5220e04"];
 /// The releases whose clusters have changed members, and backups.
-const WITH_MEMBERS: [&str; 3] = ["e1f0757", "fd78344a", "253b8432"];
-/// The releases with raft-events and patterns.
-const WITH_CHECK: [&str; 2] = ["fd78344a", "253b8432"];
+const WITH_MEMBERS: [&str; 4] = ["e1f0757", "fd78344a", "253b8432", "a5220e04"];
+/// The releases with searches, raft-events and patterns.
+const WITH_CHECK: [&str; 3] = ["fd78344a", "253b8432", "a5220e04"];
 
 /// Returns the folder with what a release stored, and with programs for it. Its `README.md` describes each file.
 fn released(release: &str) -> PathBuf {
@@ -220,25 +220,26 @@ fn json_in(release: &str, arguments: &[&str]) -> (i32, Value) {
 
 #[test]
 fn simulations_of_each_release_replay() {
-    for (release, file, code, violated) in [
-        ("e68f273", "sim.ftq", 0, None),
-        ("e68f273", "failure.ftq", 1, Some("Recovered Whole")),
-        ("e68f273", "failure.original.ftq", 1, Some("Recovered Whole")),
-        ("e1f0757", "sim.ftq", 0, None),
-        ("e1f0757", "failure.ftq", 1, Some("State Machine Safety")),
-        ("e1f0757", "failure.original.ftq", 1, Some("State Machine Safety")),
-        ("fd78344a", "sim.ftq", 0, None),
-        ("fd78344a", "failure.ftq", 1, Some("State Machine Safety")),
-        ("fd78344a", "failure.original.ftq", 1, Some("State Machine Safety")),
-        ("fd78344a", "search.ftq", 1, Some("One Vote a Term")),
-        ("253b8432", "sim.ftq", 0, None),
-        ("253b8432", "failure.ftq", 1, Some("State Machine Safety")),
-        ("253b8432", "failure.original.ftq", 1, Some("State Machine Safety")),
-        ("253b8432", "search.ftq", 1, Some("One Vote a Term")),
-    ] {
-        let (ended, run) = json_in(release, &["replay", file]);
-        let found = (ended, run["violations"][0]["property"].as_str());
-        assert_eq!(found, (code, violated), "{release}/{file}: {run}");
+    let replay = |release: &str, file: &str, violated: Option<&str>| {
+        let (code, run) = json_in(release, &["replay", file]);
+        let found = (code, run["violations"][0]["property"].as_str());
+        assert_eq!(
+            found,
+            (i32::from(violated.is_some()), violated),
+            "{release}/{file}: {run}"
+        );
+    };
+    for release in RELEASES {
+        let violated = match release {
+            "e68f273" => "Recovered Whole",
+            _ => "State Machine Safety",
+        };
+        replay(release, "sim.ftq", None);
+        replay(release, "failure.ftq", Some(violated));
+        replay(release, "failure.original.ftq", Some(violated));
+    }
+    for release in WITH_CHECK {
+        replay(release, "search.ftq", Some("One Vote a Term"));
     }
 }
 

@@ -70,7 +70,7 @@ fn play(tab: &mut Tab, moves: &[&str]) -> Option<Harm> {
 }
 
 /// Returns what the two sides of the comparison say at each step.
-fn steps(pair: &Pair, change: Change) -> [Vec<String>; 2] {
+pub(crate) fn steps(pair: &Pair, change: Change) -> [Vec<String>; 2] {
     let said = |(claim, _): &(Option<Claim>, _)| {
         claim
             .as_ref()

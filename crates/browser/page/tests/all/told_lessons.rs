@@ -15,6 +15,11 @@ pub(crate) fn learn(tab: &mut Tab, request: LearnRequest) {
 }
 
 pub(crate) fn open(name: &str) -> Tab {
+    open_at(name, Default::default())
+}
+
+/// Opens a lesson as a learner who has been there before.
+pub(crate) fn open_at(name: &str, bookmark: page_protocol::Bookmark) -> Tab {
     let path = format!(
         "{}/../../../www/texts/en/lessons/{name}.txt",
         env!("CARGO_MANIFEST_DIR")
@@ -25,7 +30,7 @@ pub(crate) fn open(name: &str) -> Tab {
         translation: None,
     };
     let mut tab = tab();
-    learn(&mut tab, LearnRequest::Open(file, Default::default()));
+    learn(&mut tab, LearnRequest::Open(file, bookmark));
     tab
 }
 

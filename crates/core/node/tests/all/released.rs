@@ -60,6 +60,17 @@ fn the_browser_s_files_of_each_release_have_every_vote_entry_and_queue() {
         ("fd78344a", 4, 1, Some(4), 47, 26),
         ("fd78344a", 5, 1, Some(4), 47, 26),
         ("fd78344a", 6, 1, None, 47, 26),
+        // These votes are those of `past.json`.
+        ("253b8432", 1, 1, Some(5), 47, 26),
+        ("253b8432", 3, 1, Some(3), 47, 26),
+        ("253b8432", 4, 1, Some(4), 47, 26),
+        ("253b8432", 5, 1, Some(5), 47, 26),
+        ("253b8432", 6, 1, None, 47, 26),
+        ("a5220e04", 1, 1, Some(1), 47, 26),
+        ("a5220e04", 3, 1, Some(3), 47, 26),
+        ("a5220e04", 4, 1, Some(1), 47, 26),
+        ("a5220e04", 5, 1, Some(1), 47, 26),
+        ("a5220e04", 6, 1, None, 47, 26),
     ] {
         let recovered = recovered(release, node);
         let hard_state = HardState {
