@@ -30,6 +30,7 @@ mod page_access;
 mod perfetto;
 mod procedures;
 mod proxies;
+mod put_back;
 mod ready;
 mod recover;
 mod released;

@@ -146,7 +146,7 @@ impl Site {
         });
         assert_eq!(self.run("one", "ftq client --patience 60 top 1"), format!("{item}\n"));
         for log in self.running.values().map(Process::printed) {
-            assert!(!log.contains("ERROR") && !log.contains("it had committed"), "{log}");
+            assert!(!log.contains("ERROR") && !log.contains("was put back"), "{log}");
         }
     }
 

@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use server::activity::State;
 use test_kit::process::{Run as _, command, send};
 use test_kit::waiting::{WITHIN, eventually, wait_until};
 
 use crate::machines::{Machine, copy, serve, start};
 use crate::members::Node;
+use crate::put_back::{push_to, put_back};
 use crate::tools::FTQ;
 
 /// Replaces the frozen third node by one on the spare machine, and wakes it. Returns the new node.
@@ -39,7 +39,7 @@ fn a_replaced_node_that_wakes_up_completes_no_majority() {
     assert_eq!(a.ask("qsize 1"), "2");
 }
 
-/// Here the address proves nothing.
+/// Here the address proves nothing, and the state file is gone.
 #[test]
 #[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_replaced_folder_that_is_put_back_votes_only_after_a_leader_has_admitted_it() {
@@ -54,6 +54,7 @@ fn a_replaced_folder_that_is_put_back_votes_only_after_a_leader_has_admitted_it(
     drop((first, third));
     fs::remove_dir_all(c.path("node-3")).unwrap();
     fs::rename(c.path("old"), c.path("node-3")).unwrap();
+    fs::remove_dir_all(c.path("state")).unwrap();
     let _nodes = [b.start("--id 2"), c.start("--id 3")];
     c.shows("/health", "was replaced");
     let _first = a.start("--id 1");
@@ -193,6 +194,8 @@ fn a_node_that_is_restored_twice_into_one_epoch_does_not_vote() {
     a.ask("push 1 2");
     drop((first, third));
     fs::remove_dir_all(c.path("node-3")).unwrap();
+    // Its state file would give it away before any peer does.
+    fs::remove_dir_all(c.path("state")).unwrap();
     restore(&c, 3);
     let _nodes = [b.start("--id 2"), c.start("--id 3")];
     c.shows("/health/ready", "missed the first election after its restore");
@@ -476,7 +479,7 @@ fn a_folder_that_a_move_has_left_behind_proves_nothing_although_the_file_has_the
 
 #[test]
 #[ignore = "runs in real time: cargo xtask test --only clusters"]
-fn an_earlier_folder_that_is_put_back_loses_no_entry_without_a_warning() {
+fn an_earlier_folder_without_its_state_file_loses_no_entry_without_a_warning() {
     for holder_restarts in [true, false] {
         let [a, b, c] = Machine::several(3);
         let [first, second, third] = serve([&a, &b, &c]);
@@ -486,20 +489,13 @@ fn an_earlier_folder_that_is_put_back_loses_no_entry_without_a_warning() {
         for _ in 0..10 {
             a.ask("push 1 2");
         }
-        let last = a.roster().last_index;
-        for file in [a.path("state/node-1.json"), b.path("state/node-2.json")] {
-            eventually(WITHIN, "the state file has the commit", || {
-                let state: State = serde_json::from_slice(&fs::read(&file).ok()?).ok()?;
-                (state.committed_on_disk.0 >= last).then_some(())
-            });
-        }
+        push_to(&[(&a, 1)]);
         let term = a.state().unwrap().term;
         send("STOP", first.pid());
         drop(second);
-        fs::remove_dir_all(b.path("node-2")).unwrap();
-        fs::rename(b.path("earlier"), b.path("node-2")).unwrap();
-        let [second, _third] = [b.start("--id 2"), c.start("--id 3")];
-        second.says("but it had committed entry");
+        put_back(&b, 2);
+        fs::remove_dir_all(b.path("state")).unwrap();
+        let _nodes = [b.start("--id 2"), c.start("--id 3")];
         // With the same term and index, Raft would take two different entries for the same one.
         for id in [2, 3]
             .into_iter()

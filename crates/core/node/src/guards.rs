@@ -5,11 +5,14 @@
 use std::fmt;
 
 use ftqueue::Command;
-use raft_core::{Configuration, EmptyDisk, Entry, HardState, LogIndex, NodeId, Snapshot, Term};
+use raft_core::{Configuration, Duration, EmptyDisk, Entry, HardState, LogIndex, NodeId, Snapshot, Term, View};
 
 use crate::history::restored::is_restored;
-use crate::identity;
 use crate::joining::{LoggedAddress, Member};
+use crate::{Replica, identity};
+
+/// The interval in which a running node checks that its folder still has its data.
+pub const FOLDER_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What a founder without data has found out.
 #[derive(Clone, Copy, Debug, Default)]
@@ -123,9 +126,32 @@ pub enum Doubt {
     Replaced,
     /// The member has gone on at another address, with a copy of this folder.
     Moved,
+    /// The state file of the node has a [promise](crate::put_back) that this folder lacks.
+    PutBack,
 }
 
-impl StoredCopy<'_> {
+impl<'a> StoredCopy<'a> {
+    /// Returns the data of a node that has just booted.
+    pub fn of(view: &View<'a, Replica>) -> StoredCopy<'a> {
+        StoredCopy {
+            node: view.id,
+            hard_state: view.durable_hard_state,
+            snapshot: view.snapshot,
+            log: view.log,
+        }
+    }
+
+    /// Returns the term of an entry, unless the log ends before it or the snapshot has replaced it.
+    pub fn term_at(self, index: LogIndex) -> Option<Term> {
+        let (base, base_term) = self.snapshot.map_or_else(Default::default, |snapshot| {
+            (snapshot.last_included_index, snapshot.last_included_term)
+        });
+        match index.0.checked_sub(base.0)? {
+            0 => Some(base_term),
+            offset => Some(self.log.get(usize::try_from(offset - 1).ok()?)?.term),
+        }
+    }
+
     /// Returns the last configuration with the index of its entry, if the members have ever changed.
     pub fn configuration(self) -> Option<(LogIndex, Configuration)> {
         let base = self.snapshot.map_or(0, |snapshot| snapshot.last_included_index.0);
@@ -171,6 +197,7 @@ impl fmt::Display for Doubt {
             Doubt::NeverRan => "not used since its restore",
             Doubt::Replaced => "replaced by another disk",
             Doubt::Moved => "left behind by a move",
+            Doubt::PutBack => "put back from an earlier copy",
         })
     }
 }

@@ -12,6 +12,7 @@
 //! | clients | [`client`], [`admin`], [`command_line`] |
 //! | clusters that must not mix | [`history`] |
 //! | which disk counts as a member | [`identity`] |
+//! | a folder that lacks what its node has promised | [`put_back`] |
 //! | what commands check before they can destroy data | [`guards`] |
 //! | new members, addresses | [`joining`] |
 //! | a cluster that has lost too much data | [`recovery`] |
@@ -40,6 +41,7 @@ mod mark;
 mod node;
 pub mod pending_flush;
 pub mod protocol;
+pub mod put_back;
 pub mod record;
 pub mod recovery;
 mod replica;

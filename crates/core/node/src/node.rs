@@ -274,6 +274,7 @@ impl Node {
             NodeInput::NameHistory(naming) => self.naming = naming,
             NodeInput::NameDisks(names) => self.names_disks = names,
             NodeInput::Rejoin => identity::rejoin(&mut self.raft, self.now, &mut self.core_outbox),
+            NodeInput::GoOnAfter(term) => self.raft.rely_on_answers(self.now, term, &mut self.core_outbox),
             NodeInput::SetRevision(revision) => self.raft.set_revision(revision),
             NodeInput::SetNextIndex(follower, index) => self.raft.set_next_index(follower, index),
             NodeInput::StepDownEarly | NodeInput::Disconnected(_) if self.paused => {}

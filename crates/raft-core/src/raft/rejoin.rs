@@ -12,8 +12,9 @@
 //!
 //! If the members with data are no majority, there is no leader to ask, and the node waits. It cannot decide anything itself: it does not
 //! even know who the members are. Its own log may end at any earlier configuration, and so may that of each node that answers.
-//! Only a cluster with its logs [`in_memory`] recovers by itself.
+//! Only a cluster with its logs [`in_memory`] recovers by itself. And a host that knows the voters can let its node vote for the [`best_log`].
 
+mod best_log;
 mod guesses;
 mod in_memory;
 
@@ -38,7 +39,7 @@ pub(super) struct Rejoining {
     pub(super) answers: Vec<(NodeId, RejoinReply)>,
     /// The term whose leader has admitted this node, and the entry that the node needs.
     admitted: Option<(Term, LogIndex)>,
-    /// Whether the node [`guesses`] instead.
+    /// Whether the node votes for the [`best_log`] instead.
     knows_all: bool,
     /// Whether an election timeout has passed since the first answer, in which further members could answer.
     pub(super) has_waited: bool,

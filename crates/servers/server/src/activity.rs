@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use node::ActivityLine;
 use node::protocol::{Report, Status};
+use node::put_back::Promise;
 use raft_core::{LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
@@ -67,6 +68,9 @@ pub struct State {
     /// The members that do not vote.
     #[serde(default)]
     pub learners: Vec<NodeId>,
+    /// What its folder must have at the next start. Only the file has this, and not that of an earlier version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub promised: Option<Promise>,
 }
 
 impl State {
@@ -88,6 +92,7 @@ impl State {
             voters: status.configuration.voters().collect(),
             next_voters: status.configuration.next_voters().collect(),
             learners: status.configuration.learners().collect(),
+            promised: None,
         }
     }
 
@@ -99,6 +104,11 @@ impl State {
             commit_index: self.commit_index,
             committed_on_disk: self.committed_on_disk,
             last_applied: self.last_applied,
+            promised: (earlier.promised.clone().zip(self.promised.as_ref())).map(|(before, now)| Promise {
+                committed: now.committed,
+                last: now.last,
+                ..before
+            }),
             ..earlier.clone()
         };
         earlier.last_index > LogIndex::ZERO && advanced == *self
@@ -117,7 +127,7 @@ pub fn activity_file(folder: &Path, id: NodeId) -> PathBuf {
 
 /// The writer of a node's two files. Dropping it waits until everything is written.
 pub(crate) struct Activity {
-    reports: Option<SyncSender<Report>>,
+    reports: Option<SyncSender<(Report, Promise)>>,
     thread: Option<JoinHandle<()>>,
     left_out: u64,
 }
@@ -127,14 +137,13 @@ impl Activity {
     ///
     /// # Errors
     /// The folders or the log cannot be created.
-    pub(crate) fn start(folder: &Path, id: NodeId, committed_before: LogIndex) -> io::Result<Activity> {
+    pub(crate) fn start(folder: &Path, id: NodeId) -> io::Result<Activity> {
         let (state, log) = (state_file(folder, id), activity_file(folder, id));
         for file in [&state, &log] {
             fs::create_dir_all(file.parent().unwrap_or(folder))?;
         }
         let mut writer = Writer {
             id,
-            committed_before,
             state_file: state,
             state: None,
             written: None,
@@ -153,8 +162,11 @@ impl Activity {
     }
 
     /// Passes a report to the thread. If the disk does not keep up, leaves the report out and counts it.
-    pub(crate) fn record(&mut self, report: Report) {
-        let sent = self.reports.as_ref().map(|reports| reports.try_send(report).is_ok());
+    pub(crate) fn record(&mut self, report: Report, promise: Promise) {
+        let sent = self
+            .reports
+            .as_ref()
+            .map(|reports| reports.try_send((report, promise)).is_ok());
         if sent != Some(true) {
             self.left_out += 1;
             if self.left_out.is_power_of_two() {
@@ -178,8 +190,6 @@ impl Drop for Activity {
 
 struct Writer {
     id: NodeId,
-    /// What the file said before the start. The node knows no commit until it has a leader.
-    committed_before: LogIndex,
     state_file: PathBuf,
     /// The latest state, and the one in the file.
     state: Option<State>,
@@ -189,15 +199,16 @@ struct Writer {
 }
 
 impl Writer {
-    fn run(&mut self, reports: &Receiver<Report>) {
+    fn run(&mut self, reports: &Receiver<(Report, Promise)>) {
         let mut failed = false;
         loop {
             let due = self.throttle.due();
             let first = reports.recv_timeout(due.map_or(Duration::MAX, |due| due - Instant::now()));
             let has_ended = matches!(first, Err(RecvTimeoutError::Disconnected));
             // Takes all reports that have arrived meanwhile: only the last state is written.
-            let all: Vec<Report> = first.into_iter().chain(reports.try_iter().take(REPORTS_MAX)).collect();
-            let is_due = self.update_state(&all) || has_ended;
+            let arrived = first.into_iter().chain(reports.try_iter().take(REPORTS_MAX));
+            let (all, mut promises): (Vec<Report>, Vec<Promise>) = arrived.unzip();
+            let is_due = self.update_state(all.last().zip(promises.pop())) || has_ended;
             let written = self.write_log(&all).and_then(|()| self.write_state(is_due));
             if let Err(error) = &written
                 && !failed
@@ -215,16 +226,17 @@ impl Writer {
     }
 
     /// Takes the state of the last report. Returns whether it is time to write it.
-    fn update_state(&mut self, reports: &[Report]) -> bool {
+    fn update_state(&mut self, last: Option<(&Report, Promise)>) -> bool {
         let now = Instant::now();
-        let mut state = reports.last().map(|report| State::of(self.id, &report.status));
-        match &mut state {
-            Some(state) if state.leader.is_none() => {
-                state.committed_on_disk = state.committed_on_disk.max(self.committed_before)
+        let state = last.map(|(report, promise)| {
+            let mut state = State::of(self.id, &report.status);
+            if !state.is_rejoining {
+                // After a start, the node knows no commit until it has a leader.
+                state.committed_on_disk = state.committed_on_disk.max(promise.committed.index);
             }
-            Some(_) => self.committed_before = LogIndex::ZERO,
-            None => {}
-        }
+            state.promised = Some(promise);
+            state
+        });
         // After a failed write, each report is a reason to try again.
         if state.is_some() && (state != self.state || (self.throttle.due().is_none() && state != self.written)) {
             self.state = state;

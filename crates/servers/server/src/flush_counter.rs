@@ -6,7 +6,7 @@
 //! The file has two places for the number, in different blocks of the disk. The node writes to one until it flushes the file, and then to the other.
 //! So a power failure damages at most one of them.
 
-use node::disk::{DiskError, RawFile, refused};
+use node::disk::{DiskError, MemoryLog, RawFile, refused};
 
 /// The length of a place, in bytes: a number of 8 bytes and its CRC-32.
 const SLOT_BYTES: usize = 12;
@@ -34,6 +34,8 @@ pub(crate) struct FlushCounter {
     unsure_left: u64,
     /// The position of the place that is written, in bytes.
     at: u64,
+    /// The place that this process has last written, and its bytes.
+    written: Option<(u64, [u8; SLOT_BYTES])>,
 }
 
 impl FlushCounter {
@@ -43,7 +45,13 @@ impl FlushCounter {
             last: 0,
             unsure_left: 0,
             at: 0,
+            written: None,
         }
+    }
+
+    /// Returns the number in the contents of such a file, unless it is new or damaged.
+    pub(crate) fn number_in(contents: Vec<u8>) -> Option<u64> {
+        FlushCounter::new(Box::new(MemoryLog::from(contents))).read().ok()?
     }
 
     /// Returns the number of the last acknowledged flush, 0 before the first one. Returns `None` if the file is new.
@@ -74,6 +82,7 @@ impl FlushCounter {
     pub(crate) fn clear(&mut self) -> Result<(), DiskError> {
         let emptied = self.file.truncate(0).and_then(|()| self.file.flush(0));
         (self.last, self.unsure_left, self.at) = (0, 0, 0);
+        self.written = None;
         emptied.map_err(refused("delete the number of the last flush"))
     }
 
@@ -97,7 +106,8 @@ impl FlushCounter {
 
     fn put(&mut self, flush: u64) -> Result<(), DiskError> {
         const WHAT: &str = "write the number of the last flush";
-        let mut slot = [0; SLOT_BYTES];
+        self.check_untouched()?;
+        let (at, mut slot) = (self.at, [0; SLOT_BYTES]);
         slot[..8].copy_from_slice(&flush.to_le_bytes());
         let checksum = crc32fast::hash(&slot[..8]);
         slot[8..].copy_from_slice(&checksum.to_le_bytes());
@@ -114,6 +124,46 @@ impl FlushCounter {
             (self.unsure_left, self.at) = (FLUSHES_UNSURE_MAX, SECOND_AT - self.at);
         }
         (self.last, self.unsure_left) = (flush, self.unsure_left - 1);
+        self.written = Some((at, slot));
         Ok(())
+    }
+
+    /// Checks that the last number is still there. The next one would hide that a person has copied a folder into the open files.
+    fn check_untouched(&mut self) -> Result<(), DiskError> {
+        const WHAT: &str = "keep the number of the last flush";
+        let Some((at, expected)) = self.written.take() else {
+            return Ok(());
+        };
+        let mut found = [0; SLOT_BYTES];
+        self.file.read_at(at, &mut found).map_err(refused(WHAT))?;
+        if found == expected {
+            return Ok(());
+        }
+        Err(DiskError::Refused {
+            what: WHAT,
+            why: "the files of the node were overwritten while it was running".to_owned(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::files::Files;
+
+    #[test]
+    fn no_number_is_written_over_an_earlier_copy_of_the_file() {
+        for (copied_at, put_back_at) in [(1, 2), (1, 300), (256, 257), (257, 258), (10, 600)] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("counter");
+            let mut counter = FlushCounter::new(Files::REAL.create(&path).unwrap());
+            (1..=copied_at).for_each(|flush| counter.write(flush).unwrap());
+            let copy = fs::read(&path).unwrap();
+            (copied_at..=put_back_at).for_each(|flush| counter.write(flush).unwrap());
+            fs::write(&path, copy).unwrap();
+            assert!(counter.write(put_back_at + 1).is_err(), "{copied_at}, {put_back_at}");
+        }
     }
 }

@@ -27,7 +27,8 @@ pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1024;
 /// Revision 4 has added a revision of the core, which only a page receives, in the state of the node. Revision 5 has added the name of the history.
 /// Revision 6 has added the identity of disks, and the [`Credentials`] of both ends.
 /// Revision 7 has added the [relay](crate::relay), and an option of the core that only a page receives.
-const REVISION: u8 = 7;
+/// Revision 8 has added an input of the node that only a page receives.
+const REVISION: u8 = 8;
 
 /// Why a page cannot observe a node. Their messages differ between revisions.
 pub(crate) const OTHER_REVISION: &str = "page and node have different versions: install the same ftq";

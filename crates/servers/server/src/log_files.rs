@@ -46,6 +46,11 @@ impl Flushed {
         }))
     }
 
+    /// Returns the flushed length that a number of the counter has.
+    pub(crate) fn bytes_of(number: u64) -> u64 {
+        u64::from(number as u32)
+    }
+
     fn number(self) -> u64 {
         u64::from(self.file) << u32::BITS | u64::from(self.bytes)
     }

@@ -5,12 +5,14 @@
 //! the activity log and read the messages of a supervisor.
 
 mod admission;
+mod data_watch;
 mod health;
 mod lost_commits;
 mod members;
 mod moves;
 mod page;
 mod prepare;
+mod put_back;
 mod reach;
 mod refusal;
 mod repair;
@@ -35,13 +37,15 @@ use node::clock::ClockSetting;
 use node::codec::{self, FRAME_BYTES_MAX};
 use node::disk::DiskError;
 use node::history::epochs::EpochGuard;
-use node::protocol::{AdminRequest, Boot, FromNode, Remedy, Reply, Request, ToNode};
+use node::protocol::{AdminRequest, Boot, FromNode, Remedy, Reply, Report, Request, ToNode};
+use node::put_back::Promise;
 use node::record::Durability;
 use node::run_loop::{self, NextTurn, Platform, RunLoop};
 use node::storage::StorageReadError;
 use raft_core::{EmptyDisk, Instant, LogIndex, NodeId, Role, Rules};
 
 use self::admission::Witness;
+use self::data_watch::DataWatch;
 use self::prepare::Prepared;
 use self::refusal::refusal;
 pub use self::stop::PlannedStop;
@@ -202,23 +206,30 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
             None => refusal::warn_new_founders(&context.directory, why),
             Some(_) => why,
         })?;
+    let promise = put_back::promise_at_boot(&config, &run_loop.node)?;
     if empty_disk == EmptyDisk::New {
         members::end_wait_of_new_node(&mut run_loop);
     }
     context.has_booted.store(true, Ordering::Relaxed);
     tracing::info!(%address, "{} runs", me.id);
-    let committed_before = lost_commits::committed_before(&context.directory, &run_loop.node);
-    let activity = Activity::start(&config.folder, me.id, committed_before)
+    let has_all_data = promise.lack.is_none() && !run_loop.node.view().is_rejoining;
+    let committed_before = if has_all_data {
+        promise.committed.index
+    } else {
+        LogIndex::ZERO
+    };
+    let activity = Activity::start(&config.folder, me.id)
         .map_err(|error| format!("the activity log cannot be written: {error}"))?;
     Process {
         config: &config,
         context: &context,
         activity: RefCell::new(activity),
+        reports: RefCell::default(),
         stream: Rc::clone(&run_loop.platform.stream),
         detached_level,
         committed_before,
     }
-    .run(run_loop, &arrivals, witness, trace)
+    .run(run_loop, &arrivals, witness, trace, promise)
 }
 
 /// Starts to read the messages of the supervisor. Returns the stream to it.
@@ -365,6 +376,8 @@ struct Process<'a> {
     config: &'a ClusterConfig,
     context: &'a ConnectionContext,
     activity: RefCell<Activity>,
+    /// The reports of the present turn. The activity log gets them after it, with what the node has promised by then.
+    reports: RefCell<Vec<Report>>,
     stream: Rc<RefCell<NodeStreamWriter>>,
     /// What the node sends to its supervisor while no page is attached.
     detached_level: StreamLevel,
@@ -373,13 +386,14 @@ struct Process<'a> {
 }
 
 impl Process<'_> {
-    /// Runs turns until the disk fails.
+    /// Runs turns until the disk fails, or the data is gone.
     fn run(
         &self,
         mut run_loop: RunLoop<ProcessPlatform>,
         arrivals: &Receiver<Arrival>,
         mut witness: Option<Witness>,
         trace: Option<Trace>,
+        mut promise: Promise,
     ) -> Result<(), String> {
         let post = |batch: Batch<FromNode>| self.post(batch);
         let (mut waiting, mut applied, mut pace) = (Vec::new(), LogIndex::ZERO, Throttle::default());
@@ -390,9 +404,15 @@ impl Process<'_> {
         directory.set_status(run_loop.node.status());
         superseded::watch(directory)?;
         run_loop.carry_out(&post).map_err(|error| self.disk_failed(&error))?;
-        let mut votes = VoteWatch::start(directory, trace, &mut run_loop);
+        let mut votes = VoteWatch::start(directory, trace, &promise, &mut run_loop);
+        let mut data = DataWatch::start(self.config.folder_of(self.context.me), self.config.storage);
         loop {
-            votes.follow(directory, &mut run_loop)?;
+            if let Err(why) = data.check(std::time::Instant::now()) {
+                // Closing a database writes to its files, which may be another copy now.
+                std::mem::forget(run_loop.disk);
+                return Err(self.died(why));
+            }
+            votes.follow(directory, &promise, &mut run_loop)?;
             if news.has_changed().unwrap_or(false) {
                 news.mark_unchanged();
                 members::follow_directory(self.context, &mut run_loop);
@@ -403,6 +423,10 @@ impl Process<'_> {
             let next = run_loop
                 .turn(waiting.drain(..), &post)
                 .map_err(|error| self.disk_failed(&error))?;
+            for report in self.reports.borrow_mut().drain(..) {
+                promise.follow(&run_loop.node.view(), run_loop.node.history());
+                self.activity.borrow_mut().record(report, promise.clone());
+            }
             // These changes cannot wait for the next report: the next request may depend on them.
             let view = run_loop.node.view();
             let index = view.configuration_index;
@@ -427,7 +451,8 @@ impl Process<'_> {
                     due_wall_ms: Some(due), ..
                 } => Duration::from_secs_f64(((due - run_loop.platform.wall_ms()) / 1_000.0).max(0.0)),
             };
-            let first = match arrivals.recv_timeout(pace.due().map_or(wait, |due| wait.min(due - now))) {
+            let due = pace.due().map_or(data.due(), |due| due.min(data.due()));
+            let first = match arrivals.recv_timeout(wait.min(due - now)) {
                 Ok(first) => Some(first),
                 Err(RecvTimeoutError::Timeout) => None,
                 Err(RecvTimeoutError::Disconnected) => return Err("the network thread has ended".to_owned()),
@@ -526,7 +551,7 @@ impl Process<'_> {
                     {
                         tracing::error!("{why}");
                     }
-                    self.activity.borrow_mut().record(*report);
+                    self.reports.borrow_mut().push(*report);
                 }
                 FromNode::Room { lacking } => {
                     match &lacking {
@@ -544,12 +569,16 @@ impl Process<'_> {
         }
     }
 
-    /// Reports a failed disk to the page. Returns the reason, with which the process ends.
+    /// Returns the reason with which the process ends after a failure of its disk.
     fn disk_failed(&self, error: &DiskError) -> String {
-        let message = format!(
+        self.died(format!(
             "its disk failed, so the node must start again and read its data: {}",
             error.message_for(SYSTEM)
-        );
+        ))
+    }
+
+    /// Tells the page why the process ends. Returns this reason.
+    fn died(&self, message: String) -> String {
         let died = FromNode::Died {
             message: message.clone(),
         };

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
+use node::put_back::{Lack, Obstacle};
 use raft_core::{Configuration, NodeId};
 
 /// How the data of a cluster is discarded.
@@ -19,6 +20,14 @@ pub(crate) fn founds_no_cluster(id: NodeId, other: NodeId) -> String {
     format!("{id} founds no cluster, because {other} has data, and says: {OTHER_FOUNDERS}")
 }
 
+/// Returns what a folder lacks, as the object of a sentence.
+pub(crate) fn lacking(lack: Lack) -> String {
+    match lack {
+        Lack::Entry(missing) => format!("entry {}, which the node had stored", missing.index),
+        Lack::Vote => "the node's last term or vote".to_owned(),
+    }
+}
+
 /// Why a node waits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
@@ -30,6 +39,8 @@ pub(crate) enum Reason {
     Traces(Trace),
     /// Its folder was copied while the original went on.
     Copied,
+    /// Its folder lacks what it has promised. The obstacle keeps it from going on without a leader.
+    PutBack(Lack, Option<Obstacle>),
     /// It started from a restore after the others had elected a leader.
     LateAfterRestore,
     /// A leader has admitted another disk for this member.
@@ -140,6 +151,10 @@ impl Wait<'_> {
             _ if self.absent().any(|id| self.strangers.contains(&id)) => Some("Nodes of another history do not count"),
             Reason::NoMajority if !self.hears_data() => None,
             _ if !self.hears_data() => Some("If no node has data any more, stop all nodes and restore a backup"),
+            Reason::PutBack(_, None | Some(Obstacle::NotDue | Obstacle::Silent(_))) => Some(
+                "If the folders of all nodes were put back, the cluster goes on when every voter answers. Only if the data of a voter is lost \
+                 for good, stop all nodes and run `ftq store recover`",
+            ),
             _ if can_elect => Some("Only if their data is lost for good, stop all nodes and run `ftq store recover`"),
             // Its original has the later data.
             Reason::Copied => None,
@@ -177,6 +192,15 @@ impl fmt::Display for Reason {
             ),
             Reason::Traces(Trace::Flag) => f.write_str("this node has no data, and founds no cluster because of --never-found"),
             Reason::Copied => write!(f, "the folder of this node is a copy whose original has run since, so it {NO_VOTE}"),
+            Reason::PutBack(lack, obstacle) => {
+                write!(f, "the folder of this node was put back from an earlier copy, and lacks {}. So it {NO_VOTE}", lacking(*lack))?;
+                match obstacle {
+                    Some(Obstacle::HasEntry(other)) => write!(f, ". The log of {other} reaches that entry"),
+                    Some(Obstacle::OtherMembers(other)) => write!(f, ". The log of {other} has other members"),
+                    Some(Obstacle::Silent(other)) => write!(f, ". It has not heard what the log of {other} has"),
+                    Some(Obstacle::NotDue) | None => Ok(()),
+                }
+            }
             Reason::LateAfterRestore => write!(f, "this node has missed the first election after its restore, so it {NO_VOTE}"),
             Reason::Replaced => f.write_str(
                 "the data of this node was replaced by another disk, so it does not vote. Start the node from that disk. Or start the other \
@@ -198,6 +222,8 @@ mod tests {
         Reason::Traces(Trace::Files),
         Reason::Traces(Trace::Flag),
         Reason::Copied,
+        Reason::PutBack(Lack::Vote, None),
+        Reason::PutBack(Lack::Vote, Some(Obstacle::OtherMembers(NodeId(99)))),
         Reason::LateAfterRestore,
         Reason::NoMajority,
     ];

@@ -115,6 +115,8 @@ pub(crate) struct Past {
     commits: Vec<Commit>,
     /// Whether it has lost its disk, and has not caught up since. It then counts as a copy of every entry, because it may have acknowledged any.
     pub(crate) was_wiped: bool,
+    /// Whether an earlier copy has ever replaced its disk.
+    pub(crate) was_put_back: bool,
 }
 
 impl Past {
@@ -308,8 +310,13 @@ pub(crate) fn check_state(nodes: &[&Summary]) -> Result<(), Violation> {
         }
     }
     let commits = || nodes.iter().flat_map(|node| &node.past.commits);
+    let has_slip = nodes.iter().any(|node| node.past.was_put_back);
     for commit in commits() {
-        check_commit(nodes, commit)?;
+        if !has_slip {
+            check_commit(nodes, commit)?;
+        } else if let Some(left) = part_on_disks(nodes, commit) {
+            check_commit(nodes, &left)?;
+        }
     }
     // A follower must not commit on its own, either.
     let decided = commits().map(|commit| commit.index).max().unwrap_or_default();
@@ -318,6 +325,13 @@ pub(crate) fn check_state(nodes: &[&Summary]) -> Result<(), Violation> {
         check_copies(nodes, node.voters, node.commit_index, term)?;
     }
     Ok(())
+}
+
+/// Returns the part of a commit that some disk still has. No rule can save an entry whose copies a person has all replaced.
+fn part_on_disks(nodes: &[&Summary], commit: &Commit) -> Option<Commit> {
+    let is_on_a_disk = |index: &LogIndex| nodes.iter().any(|node| node.disk.term_at(*index) == Some(commit.term));
+    let index = (1..=commit.index.0).rev().map(LogIndex).find(is_on_a_disk)?;
+    Some(Commit { index, ..*commit })
 }
 
 fn check_pair(one: &Summary, other: &Summary) -> Result<(), Violation> {

@@ -4,16 +4,18 @@ use std::collections::VecDeque;
 
 use ftqueue::{Command, Output};
 use node::Node;
+use node::put_back::Promise;
 use node::{Replica, identity};
 use raft_core::{
-    Change, Config, EmptyDisk, Entry, Event, HardState, Input, Instant, LeadershipEvent, Message, NodeId, Options,
-    Outbox, Outcome, Persist, Raft, Recovered, Revision, Role, Snapshot, Ticket, View,
+    Change, Config, EmptyDisk, Event, HardState, Input, Instant, LeadershipEvent, Message, NodeId, Options, Outbox,
+    Outcome, Persist, Raft, Recovered, Revision, Role, Ticket, View,
 };
 use serde::{Deserialize, Serialize};
 use sim::SLOW_TIMING;
 use sim::check::Guarantee;
 
 use crate::direct;
+use crate::folder::{Folder, StateFile, StoredDisk, stored};
 use crate::guarantees::{Before, Log, Past, Summary, Violation, check_promise, check_recovery};
 use crate::milestones::Milestone;
 use crate::step::{Action, Content, FAST_TIMING, PAST, STEP, Step};
@@ -66,14 +68,8 @@ pub(crate) struct Host {
     past: Past,
     /// The encoded host from before the wipe, if that can come back.
     frozen: Option<Box<[u8]>>,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(remote = "Recovered")]
-struct StoredDisk<C> {
-    hard_state: HardState,
-    snapshot: Option<Snapshot>,
-    log: Vec<Entry<C>>,
+    /// Present if a person puts a copy back instead of wiping the disk.
+    folder: Option<Box<Folder>>,
 }
 
 /// What a step has done outside its node.
@@ -120,10 +116,23 @@ impl Host {
             rejoins: 0,
             past: Past::before_search(&view),
             frozen: None,
+            folder: None,
         };
         host.past.was_wiped &= !is_new;
         host.normalize();
         host
+    }
+
+    /// Keeps a copy of the disk that the node had earlier.
+    pub(crate) fn keep_copy(&mut self, earlier: &Host, state_file: StateFile) {
+        let mut folder = Folder {
+            copy: earlier.disk.clone(),
+            promise: Promise::default(),
+            state_file,
+        };
+        folder.follow(&earlier.view());
+        folder.follow(&self.view());
+        self.folder = Some(Box::new(folder));
     }
 
     pub(crate) fn decode(bytes: &[u8], surroundings: &Surroundings) -> Host {
@@ -146,6 +155,10 @@ impl Host {
 
     pub(crate) fn can_thaw(&self) -> bool {
         self.frozen.is_some()
+    }
+
+    pub(crate) fn has_copy(&self) -> bool {
+        self.folder.is_some()
     }
 
     pub(crate) fn summary(&self) -> Summary {
@@ -192,11 +205,12 @@ impl Host {
             }
             Action::Wipe => {
                 self.frozen = surroundings.old_disk.map(|_| self.encode());
-                (self.disk, self.flushed, self.past.was_wiped) = (Recovered::default(), HardState::default(), true);
-                if self.raft.options().features.rejoin_as_learner {
-                    self.empty_disk = surroundings.lost_disk;
-                }
-                self.boot(now, surroundings, &mut done);
+                self.restart_with(Recovered::default(), now, surroundings, &mut done);
+            }
+            Action::PutBack => {
+                let copy = self.folder.as_ref().expect("only a copy can be put back").copy.clone();
+                self.past.was_put_back = true;
+                self.restart_with(copy, now, surroundings, &mut done);
             }
             Action::Propose(nonce) => {
                 let (ticket, command) = (TICKET, Command::OpenSession { nonce });
@@ -214,9 +228,13 @@ impl Host {
         if timing.is_some() {
             self.input(now, Input::SetTiming(SLOW_TIMING), &mut done);
         }
+        self.go_on_if_allowed(now, &mut done);
         while self.writes.len() > usize::from(surroundings.writes) {
             self.finish_write(now, &mut done);
             done.flushes += 1;
+        }
+        if let Some(folder) = &mut self.folder {
+            folder.follow(&self.raft.view());
         }
         // A node that guesses has no admission, so only the harm shows whether it has caught up.
         if done.milestones.contains(&Milestone::Rejoin) && self.raft.options().empty_disk == EmptyDisk::Wiped {
@@ -238,6 +256,29 @@ impl Host {
         done.began_to_ask = !was_asking && self.view().role == Role::PreCandidate;
         self.normalize();
         done
+    }
+
+    /// Starts the node with another disk than the one that it has written.
+    fn restart_with(&mut self, disk: Recovered<Command>, now: Instant, surroundings: &Surroundings, done: &mut Done) {
+        self.flushed = disk.hard_state;
+        self.disk = disk;
+        self.past.was_wiped = true;
+        if self.raft.options().features.rejoin_as_learner {
+            self.empty_disk = surroundings.lost_disk;
+        }
+        self.boot(now, surroundings, done);
+    }
+
+    /// Lets a node whose folder was put back go on without a leader, if the rule allows it.
+    fn go_on_if_allowed(&mut self, now: Instant, done: &mut Done) {
+        if let Some(folder) = &self.folder
+            && folder.promise.may_go_on(&self.raft).is_ok()
+        {
+            let (before, mut out) = (Before::of(&self.view()), Outbox::default());
+            self.raft.rely_on_answers(now, folder.promise.term, &mut out);
+            done.milestones.push(Milestone::GoOn);
+            self.finish_input(now, &before, out, done);
+        }
     }
 
     fn thaw(&mut self, surroundings: &Surroundings) {
@@ -338,6 +379,12 @@ impl Host {
             Err(error) => {
                 let (guarantee, detail) = (Guarantee::RecoveredWhole, format!("a node refuses to start: {error}"));
                 return done.note(Err(Violation { guarantee, detail }));
+            }
+        }
+        if let Some(folder) = &mut self.folder {
+            folder.promise.hold_against(stored(self.raft.view().id, &self.disk));
+            if folder.promise.lack.is_some() {
+                self.raft.take(now, Input::Rejoin, &mut out);
             }
         }
         self.raft.flush(&mut out);

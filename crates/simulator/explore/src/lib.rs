@@ -9,6 +9,7 @@
 //! | module | job |
 //! |---|---|
 //! | `step`, `host` | what can happen to a node; the core with its disk, which carries this out |
+//! | `folder` | the earlier copy of a disk that a person can put back |
 //! | `guarantees`, `direct`, `goal` | what must hold in each step and state; what a search looks for |
 //! | `tables`, `symmetry` | numbers for nodes and messages, the results of steps, and the same nodes under other ids |
 //! | `space` | the states that follow a state |
@@ -16,13 +17,14 @@
 //! | `fingerprint`, `visited` | recognizes the states that the search has seen |
 //! | `path` | turns steps into the moves of a scenario |
 //!
-//! *Architecture Invariant:* this crate contains no rule of Raft. Every step is one of `raft-core` or of `node::identity`.
+//! *Architecture Invariant:* this crate contains no rule of Raft. Every step is one of `raft-core`, `node::identity` or `node::put_back`.
 
 mod batch;
 mod bounds;
 mod cases;
 mod direct;
 mod fingerprint;
+mod folder;
 mod goal;
 mod guarantees;
 mod host;
@@ -38,6 +40,7 @@ mod visited;
 
 pub use bounds::{Bounds, MESSAGES_MAX, TIMES_MAX};
 pub use cases::{CASES, Case};
+pub use folder::StateFile;
 pub use goal::Goal;
 pub use guarantees::Violation;
 pub use host::OldDisk;

@@ -26,6 +26,8 @@ pub enum Milestone {
     Snapshot,
     /// A node that had no data may vote again.
     Rejoin,
+    /// A node whose folder was put back goes on without a leader.
+    GoOn,
 }
 
 impl Milestone {
@@ -42,6 +44,7 @@ impl Milestone {
             Milestone::Change => ("change", "a change of the members is complete"),
             Milestone::Snapshot => ("snapshot", "a follower installs a snapshot"),
             Milestone::Rejoin => ("rejoin", "a node without data has caught up, and votes again"),
+            Milestone::GoOn => ("go_on", "a node with an earlier folder goes on without a leader"),
         }
     }
 

@@ -7,6 +7,7 @@ use raft_core::{Duration, Instant, LogIndex, NodeId, Role, Standing, Term, Timin
 use sim::{Move, SLOW_TIMING, Scenario};
 
 use crate::bounds::Bounds;
+use crate::folder::Folder;
 use crate::goal::Goal;
 use crate::guarantees::Violation;
 use crate::host::OldDisk;
@@ -87,7 +88,7 @@ impl Path<'_> {
         let mut now = scenario.moves.last().map_or(Instant(0), |(at, _)| *at);
         let mut sent: Vec<Packet> = Vec::new();
         for (number, choice) in self.taken.iter().enumerate() {
-            if choice.step.action == Action::Thaw {
+            if matches!(choice.step.action, Action::Thaw | Action::PutBack) {
                 break;
             }
             let node = choice.node;
@@ -147,6 +148,7 @@ impl Path<'_> {
                 Action::Flush => format!("{node} finishes a write"),
                 Action::Restart => format!("{node} crashes and restarts"),
                 Action::Wipe => format!("{node} restarts with an empty disk"),
+                Action::PutBack => Folder::sentence(*node),
                 Action::Thaw => OldDisk::sentence(*node),
                 Action::Propose(_) => format!("{node} gets a command"),
                 Action::Transfer(to) => format!("{node} is asked to hand over to {to}"),
@@ -168,7 +170,7 @@ impl Path<'_> {
 /// Returns the move for an action. `sent` has all messages so far.
 fn move_of(node: NodeId, action: Action, sent: &[Packet]) -> Option<Move> {
     Some(match action {
-        Action::Wait | Action::Thaw => return None,
+        Action::Wait | Action::Thaw | Action::PutBack => return None,
         Action::Timer => Move::FireTimer(node),
         Action::Receive(packet) => {
             let (from, to) = (packet.from(), packet.to());

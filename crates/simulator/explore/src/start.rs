@@ -3,7 +3,10 @@
 use raft_core::{EmptyDisk, Features, Instant, NodeId, Rule, Rules};
 use sim::{Histories, MOVES_MAX, Move, Scenario, Settings, World, run_up_to};
 
-use crate::host::{Host, OldDisk};
+use crate::folder::StateFile;
+use crate::host::{Host, OldDisk, Surroundings};
+use crate::step::{Action, Step};
+use crate::symmetry::position;
 
 /// The rules that no step of a search uses. It would find nothing without them, as if they were needless.
 const RULES_OUTSIDE: [Rule; 13] = [
@@ -55,9 +58,9 @@ pub struct Start {
     pub(crate) has_run: bool,
     /// The encoded nodes; `None` for one that never runs again.
     pub(crate) hosts: Vec<Option<Box<[u8]>>>,
-    pub(crate) lost_disk: EmptyDisk,
-    pub(crate) old_disk: Option<OldDisk>,
-    pub(crate) has_direct_checks: bool,
+    lost_disk: EmptyDisk,
+    old_disk: Option<OldDisk>,
+    has_direct_checks: bool,
     /// Whether the nodes differ only in their ids.
     pub(crate) is_symmetric: bool,
 }
@@ -188,6 +191,53 @@ impl Start {
         Start {
             old_disk: Some(old_disk),
             ..self.without_symmetry()
+        }
+    }
+
+    /// Gives each node a copy of the folder that it had at an earlier start of the same run. In place of a wipe, a person then puts the copy
+    /// back. The simulator has no move for that, so the scenario of a run ends before this step.
+    #[must_use]
+    pub fn with_copies(mut self, earlier: &Start, state_file: StateFile) -> Start {
+        let surroundings = self.surroundings(0);
+        for (host, earlier) in self.hosts.iter_mut().zip(&earlier.hosts) {
+            if let (Some(bytes), Some(earlier)) = (host, earlier) {
+                let mut host = Host::decode(bytes, &surroundings);
+                host.keep_copy(&Host::decode(earlier, &surroundings), state_file);
+                *bytes = host.encode();
+            }
+        }
+        self.without_symmetry()
+    }
+
+    /// Puts the [copies](Start::with_copies) of these nodes back before the search. That leaves far fewer states than a slip at any step.
+    ///
+    /// # Panics
+    /// One of them has no copy.
+    #[must_use]
+    pub fn put_back(mut self, nodes: &[NodeId]) -> Start {
+        let surroundings = self.surroundings(0);
+        let step = Step {
+            action: Action::PutBack,
+            is_late: false,
+        };
+        for node in nodes {
+            let bytes = self.hosts[position(*node)].as_mut().expect("the node has a copy");
+            let mut host = Host::decode(bytes, &surroundings);
+            host.take(step, None, &surroundings);
+            *bytes = host.encode();
+        }
+        Start { has_run: false, ..self }
+    }
+
+    /// Returns what the hosts have in common, in a search with at most this many unfinished writes.
+    pub(crate) fn surroundings(&self, writes: u8) -> Surroundings {
+        Surroundings {
+            writes,
+            lost_disk: self.lost_disk,
+            old_disk: self.old_disk,
+            // The simulator, too, has these checks only for nodes with an extension.
+            has_direct_checks: self.has_direct_checks && self.settings().features != Features::NONE,
+            revision: self.settings().revision,
         }
     }
 

@@ -43,6 +43,8 @@ pub(crate) enum Action {
     Restart,
     /// The node starts again with an empty disk.
     Wipe,
+    /// The node starts again with an earlier copy of its disk.
+    PutBack,
     /// The process from before the wipe continues in the place of the node, with its memory and its disk.
     Thaw,
     /// A leader gets a command with this nonce.
@@ -58,7 +60,7 @@ impl Action {
         match self {
             Action::Wait | Action::Timer | Action::Receive(_) | Action::Flush | Action::Thaw => None,
             Action::Restart => Some(Cost::Crash),
-            Action::Wipe => Some(Cost::Wipe),
+            Action::Wipe | Action::PutBack => Some(Cost::Wipe),
             Action::Propose(_) => Some(Cost::Command),
             Action::Transfer(_) => Some(Cost::Transfer),
             Action::Change(..) => Some(Cost::Change),
@@ -72,7 +74,7 @@ impl Action {
             Action::Transfer(to) => Action::Transfer(rename(to)),
             Action::Change(node, goal) => Action::Change(rename(node), goal),
             Action::Wait | Action::Timer | Action::Flush | Action::Restart | Action::Wipe => self,
-            Action::Thaw | Action::Propose(_) => self,
+            Action::PutBack | Action::Thaw | Action::Propose(_) => self,
         }
     }
 }

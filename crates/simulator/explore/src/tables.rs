@@ -97,14 +97,7 @@ impl Tables {
         let (nodes, settings) = (start.hosts.len(), start.settings());
         // A configuration in a log names nodes, and the tables rename only senders and receivers.
         let is_symmetric = start.is_symmetric && bounds.changes == 0 && nodes <= SYMMETRIC_NODES_MAX;
-        let surroundings = Surroundings {
-            writes: bounds.writes,
-            lost_disk: start.lost_disk,
-            old_disk: start.old_disk,
-            // The simulator, too, has these checks only for nodes with an extension.
-            has_direct_checks: start.has_direct_checks && settings.features != Features::NONE,
-            revision: settings.revision,
-        };
+        let surroundings = start.surroundings(bounds.writes);
         let decode = |bytes: &[u8]| Host::decode(bytes, &surroundings);
         let running: Vec<Host> = start.hosts.iter().flatten().map(|bytes| decode(bytes)).collect();
         let term = running.iter().map(|host| host.view().term).max().unwrap_or_default();
@@ -245,7 +238,7 @@ impl Tables {
         let steps = actions.into_iter().flat_map(|action| {
             let can_be_late = !matches!(
                 action,
-                Action::Restart | Action::Wipe | Action::Thaw | Action::Transfer(_)
+                Action::Restart | Action::Wipe | Action::PutBack | Action::Thaw | Action::Transfer(_)
             );
             let in_time = (action != Action::Wait).then_some(false);
             let late = (can_be_late && self.has_deadlines).then_some(true);
@@ -262,7 +255,8 @@ impl Tables {
         let view = host.view();
         let mut actions = vec![Action::Timer, Action::Wait, Action::Restart];
         let may_be_wiped = self.surroundings.old_disk.is_none_or(|old| old.node == view.id);
-        actions.extend(may_be_wiped.then_some(Action::Wipe));
+        let loss = if host.has_copy() { Action::PutBack } else { Action::Wipe };
+        actions.extend(may_be_wiped.then_some(loss));
         actions.extend(host.can_thaw().then_some(Action::Thaw));
         actions.extend(host.is_writing().then_some(Action::Flush));
         if view.role == Role::Leader {

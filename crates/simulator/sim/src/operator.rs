@@ -1,13 +1,14 @@
 //! Simulates the operator of servers, who follows the procedures of the manual and makes the usual slips.
 //!
 //! Here a member can have several machines, folders and processes at once. They use the decisions of the real commands:
-//! [`node::identity`], [`node::joining`], [`node::guards`] and [`node::recovery`]. Clients push items to every leader.
+//! [`node::identity`], [`node::joining`], [`node::guards`], [`node::put_back`] and [`node::recovery`]. Clients push items to every leader.
 //! An acknowledged item may be lost, and two sides may serve, only after a command or `/health` has said so.
 //!
 //! The operator changes members, backs up, restores and recovers. Disks and links have no faults, but a step comes too early or twice,
-//! a written-off machine returns, and folders are swapped or copied. Without a slip, all members must serve after each procedure, and
+//! a written-off machine returns, and folders are swapped, copied, put back or deleted. Without a slip, all members must serve after each procedure, and
 //! none may warn. A second test switches off each safeguard, and must find its harm.
 
+mod folders;
 mod ledger;
 mod machine;
 mod members;
@@ -27,7 +28,7 @@ const STEPS: usize = 10;
 type Procedure = fn(&mut Site) -> Result<(), Harm>;
 
 /// The procedures of the manual.
-const PROCEDURES: [Procedure; 7] = [
+const PROCEDURES: [Procedure; 8] = [
     Site::replace,
     Site::relocate,
     Site::join,
@@ -35,9 +36,16 @@ const PROCEDURES: [Procedure; 7] = [
     Site::back_up,
     Site::restore,
     Site::recover,
+    Site::put_all_back,
 ];
 /// What only happens to a careless operator.
-const MISHAPS: [Procedure; 3] = [Site::bring_back, Site::suffer_outage, Site::swap_folders];
+const MISHAPS: [Procedure; 2] = [Site::bring_back, Site::suffer_outage];
+/// The slips with folders. The careless operator makes each in every fourth run.
+const SLIPS: [Procedure; 3] = [
+    Site::swap_folders,
+    Site::put_one_back,
+    Site::delete_data_of_running_nodes,
+];
 
 /// What happened in a run.
 #[derive(Clone, Debug)]
@@ -70,7 +78,8 @@ fn work(site: &mut Site) -> Result<(), Harm> {
         .copied()
         .collect();
     if site.is_careless {
-        kinds.extend(&MISHAPS[..if site.random.random_ratio(1, 4) { 3 } else { 2 }]);
+        kinds.extend(MISHAPS);
+        kinds.extend(SLIPS.iter().filter(|_| site.random.random_ratio(1, 4)));
     }
     site.start_members();
     site.settle()?;

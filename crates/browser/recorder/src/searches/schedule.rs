@@ -333,6 +333,7 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         | NodeInput::NameHistory(_)
         | NodeInput::NameDisks(_)
         | NodeInput::Rejoin
+        | NodeInput::GoOnAfter(_)
         | NodeInput::SetRevision(_)
         | NodeInput::SetNextIndex(..)
         | NodeInput::StepDownEarly

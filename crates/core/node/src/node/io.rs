@@ -132,8 +132,10 @@ pub enum NodeInput {
     StepDownEarly,
     /// Whether the node gives each disk that it admits an [identity](crate::identity). `false` while a member cannot read the entry.
     NameDisks(bool),
-    /// Another process has served with a copy of this disk. The node votes again only when a leader has admitted it.
+    /// This disk is an outdated copy. The node votes again only when a leader has admitted it.
     Rejoin,
+    /// Nothing keeps a node whose folder was [put back](crate::put_back) from going on without a leader. It had reached this term.
+    GoOnAfter(Term),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

@@ -1,13 +1,13 @@
 //! Lets a node without data vote although no leader has admitted it. Only the nodes of runs that earlier releases have saved do this.
 //!
-//! The node waits for the answers of all members. It moves past their terms, and votes only for a log that is as up to date as that of each
-//! voter. This is a guess, because the node takes the members from its own log or from an answer, and both can be out of date.
+//! The node waits for the answers of all members, and then votes for the [best log](super::best_log). This is a guess, because the node takes
+//! the members from its own log or from an answer, and both can be out of date.
 //!
 //! Recorded runs replay this code, so its behaviour must not change.
 
-use super::{RejoinReply, Rejoining, end_of};
+use super::end_of;
 use crate::raft::{Out, Raft, TERM_MAX};
-use crate::{EmptyDisk, Event, LogIndex, Machine, MembershipEvent, Standing, Term};
+use crate::{EmptyDisk, LogIndex, Machine, Standing};
 
 /// A node waits this many election timeouts before it believes that all data is lost. The cluster may have grown, and the node learns of the
 /// new members only from their messages.
@@ -15,45 +15,13 @@ const LONELY_TIMEOUTS: u8 = 4;
 /// The only founder waits this many. That is longer than the stretched timeout of any other node.
 const SOLE_FOUNDER_TIMEOUTS: u8 = 24;
 
-impl Rejoining {
-    /// Reports whether the node may vote for a candidate whose log ends at this term and index.
-    pub(crate) fn may_vote_for(&self, end: (Term, LogIndex)) -> bool {
-        // A learner can be ahead of all voters, and never stands. Its log matters only if no voter has kept its data.
-        let has_data = |id| self.answer_of(id).is_some_and(|answer| !answer.is_rejoining);
-        let voters_suffice = self
-            .best_answer()
-            .is_some_and(|best| best.configuration.voters().any(has_data));
-        let matters =
-            |from, answer: &RejoinReply| !voters_suffice || answer.configuration.standing(from) == Standing::Voter;
-        self.knows_all
-            && self
-                .answers
-                .iter()
-                .all(|(from, answer)| end_of(answer) <= end || !matters(*from, answer))
-    }
-
-    /// Returns the answer with the most up-to-date log.
-    fn best_answer(&self) -> Option<&RejoinReply> {
-        self.answers
-            .iter()
-            .map(|(_, answer)| answer)
-            .max_by_key(|answer| end_of(answer))
-    }
-}
-
 impl<M: Machine> Raft<M> {
     /// Makes the node rely on the answers of all members, if it believes that there can be no leader without it. Returns whether it did.
     pub(super) fn starts_to_guess(&mut self, out: &mut Out<M>) -> bool {
         if !self.is_needed_for_majority() || self.hard_state.term >= TERM_MAX {
             return false;
         }
-        // The node has adopted the terms of all answers. In the next one, it has not voted, and no leader has stopped counting it.
-        self.reporter
-            .report(out, Event::Membership(MembershipEvent::RejoinWithoutLeader));
-        self.skip_to_term(self.hard_state.term.next(), out);
-        if let Some(rejoining) = &mut self.rejoining {
-            rejoining.knows_all = true;
-        }
+        self.vote_for_best_log(self.hard_state.term, out);
         true
     }
 

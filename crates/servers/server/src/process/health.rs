@@ -18,6 +18,7 @@ use crate::connections::{ConnectionContext, ask_node, cannot_write};
 use crate::shutdown::STOPS;
 use crate::tls::Identity;
 use crate::to_client::PROBE;
+use crate::waiting::Reason;
 use crate::{activity, unavailable};
 
 const REMOVED: &str = "this node was removed from the cluster";
@@ -56,6 +57,8 @@ fn ok_with_warning(context: &ConnectionContext) -> String {
     let warning = directory.why_apart().or(strangers.map(|why| why + remedy));
     let warning = context.stalls.warning(Instant::now()).or(warning);
     let warning = warning.or_else(|| directory.why_no_leader());
+    let put_back = Some(directory.reason()).filter(|reason| matches!(reason, Reason::PutBack(..)));
+    let warning = warning.or(put_back.map(|reason| reason.to_string()));
     let warning = warning.or_else(|| context.lost_commits.get().cloned());
     let warning = warning.or_else(|| context.tls.as_ref()?.expired_authority());
     warning.map_or_else(|| "ok\n".to_owned(), |why| format!("ok, but {why}\n"))

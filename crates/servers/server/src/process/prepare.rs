@@ -65,7 +65,10 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     Store::of(&config).check_replaced_members()?;
     let book = AddressBook::open(&config);
     let state = state_of(&config, me.id);
+    let promise = state.as_ref().and_then(|state| state.promised.as_ref());
+    // A folder that was put back has a history, although its node rejoins.
     let is_in_doubt = config.member(me.id).is_ok()
+        && promise.is_none_or(|promise| promise.lack.is_none())
         && (other_members(&book, state.as_ref()).is_some() || state.as_ref().is_some_and(|state| state.is_rejoining));
     let is_empty =
         Files::REAL.kinds_in(&config.folder_of(me.id)).is_empty() || (is_in_doubt && has_no_history(&config, me.id));

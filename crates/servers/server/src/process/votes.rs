@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 
 use node::history::restored::is_restored;
+use node::put_back::Promise;
 use node::run_loop::RunLoop;
 use node::{NodeInput, guards};
 use raft_core::{NodeId, Term};
 
-use super::{members, prepare};
+use super::{members, prepare, put_back};
 use crate::directory::Directory;
 use crate::files::{ADDRESSES, Files, OUTDATED, names_of};
 use crate::platform::ProcessPlatform;
@@ -30,18 +31,21 @@ impl VoteWatch {
     pub(super) fn start(
         directory: &Directory,
         trace: Option<Trace>,
+        promise: &Promise,
         run_loop: &mut RunLoop<ProcessPlatform>,
     ) -> VoteWatch {
         let (config, term) = (&directory.book.config, run_loop.node.view().term);
         let folder = config.folder_of(directory.me.id);
         let mark = Some(folder.join(OUTDATED)).filter(|file| file.exists());
-        if mark.is_some() || guards::is_late_after_restore(term, prepare::served_terms(config)) {
+        let is_late = guards::is_late_after_restore(term, prepare::served_terms(config));
+        if mark.is_some() || is_late || promise.lack.is_some() {
             members::give(run_loop, NodeInput::Rejoin);
         }
         let has_never_served = Files::REAL.0.length(&folder.join(ADDRESSES)) == Some(0);
         let cause = match trace {
             _ if mark.is_some() => Reason::Copied,
             Some(trace) => Reason::Traces(trace),
+            None if let Some(lack) = promise.lack.filter(|_| !is_late) => Reason::PutBack(lack, None),
             None if term.epoch() > 0 && (is_restored(term) || has_never_served) => Reason::LateAfterRestore,
             None if run_loop.node.view().is_rejoining => Reason::Empty,
             None => Reason::Replaced,
@@ -58,11 +62,22 @@ impl VoteWatch {
     pub(super) fn follow(
         &mut self,
         directory: &Directory,
+        promise: &Promise,
         run_loop: &mut RunLoop<ProcessPlatform>,
     ) -> Result<(), String> {
         if directory.take_outdated() {
             self.cause = Reason::Copied;
             members::give(run_loop, NodeInput::Rejoin);
+        }
+        if let Reason::PutBack(lack, obstacle) = &mut self.cause {
+            *obstacle = promise.may_go_on(run_loop.node.core()).err();
+            if obstacle.is_none() {
+                put_back::log_going_on(*lack);
+                members::give(run_loop, NodeInput::GoOnAfter(promise.term));
+            }
+            if !run_loop.node.view().is_rejoining {
+                self.cause = Reason::Replaced;
+            }
         }
         let view = run_loop.node.view();
         self.has_given_up_vote |= view.durable_hard_state.voted_for == Some(NodeId::NOBODY);

@@ -1,14 +1,14 @@
 //! Searches in which a replaced disk comes back. The simulator has no move for that, so it cannot confirm these runs.
 
-use explore::{Bounds, End, Milestone, Mistakes, OldDisk, Report, Start, search, walk};
+use explore::{Bounds, Cluster, End, Milestone, Mistakes, OldDisk, Report, Start, search, walk};
 use raft_core::{Instant, NodeId};
 use sim::Move;
 use sim::check::Guarantee;
 
 use crate::{BYTES_MAX, case};
 
-/// Searches one further term after Node 1 was elected and all nodes have stored its first entry. Node 3 can be replaced.
-fn search_with(has_identity: bool, steps: u32) -> Report {
+/// Returns the state after Node 1 was elected and all nodes have stored its first entry.
+pub(crate) fn after_first_election(cluster: Cluster) -> Start {
     let [one, two, three] = [1, 2, 3].map(NodeId);
     let delivery = |from, to, number| Move::Deliver { from, to, number };
     let moves = [
@@ -25,18 +25,22 @@ fn search_with(has_identity: bool, steps: u32) -> Report {
         Move::Flush(three),
         delivery(three, one, 0),
     ];
+    let empty = Start::empty(cluster, Mistakes::default()).unwrap();
+    let mut scenario = walk(&empty, &case("wipe").bounds, 0, |_| 0).scenario;
+    scenario
+        .moves
+        .extend((1..).map(|number| Instant(number * 1_000)).zip(moves));
+    Start::saved(scenario, Instant(12_000), Mistakes::default()).unwrap()
+}
+
+/// Searches one further term, in which Node 3 can be replaced.
+fn search_with(has_identity: bool, steps: u32) -> Report {
     let bounds = Bounds {
         terms: 1,
         ..case("wipe").bounds
     };
-    let empty = Start::empty(case("wipe").cluster, Mistakes::default()).unwrap();
-    let mut scenario = walk(&empty, &bounds, 0, |_| 0).scenario;
-    scenario
-        .moves
-        .extend((1..).map(|number| Instant(number * 1_000)).zip(moves));
-    let start = Start::saved(scenario, Instant(12_000), Mistakes::default()).unwrap();
-    let start = start.with_old_disk(OldDisk {
-        node: three,
+    let start = after_first_election(case("wipe").cluster).with_old_disk(OldDisk {
+        node: NodeId(3),
         has_identity,
     });
     search(&start, &bounds, BYTES_MAX, |progress| progress.depth < steps)

@@ -13,6 +13,8 @@ pub enum Harm {
     TwoSides(Member),
     /// The log has an address that nobody has given to this member.
     WrongAddress(Member),
+    /// Each node was ready again after its data was deleted, and the cluster does not survive a restart.
+    Unstored,
     /// The operator has made no slip, and not all members serve.
     Stuck,
     /// The operator has made no slip, and this node warns of another history.

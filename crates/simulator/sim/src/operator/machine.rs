@@ -8,6 +8,7 @@ use node::history::Naming;
 use node::history::epochs::EpochGuard;
 use node::joining::greeting::Gate;
 use node::joining::{Addresses, Member};
+use node::put_back::Promise;
 use node::wal::{self, Identity, Writer};
 use node::{Node, NodeConfig, NodeInput, NodeOutbox};
 use raft_core::{Config, Configuration, EmptyDisk, Instant, LogIndex, NodeId, Options, Role, Rules, Term, Timing};
@@ -29,6 +30,10 @@ pub enum Safeguard {
     NeighbourFolders,
     /// A copied folder rejoins if its original has gone on.
     CopiesRejoin,
+    /// A node holds its folder against its state file.
+    StateFile,
+    /// A running node checks that its folder still has its data.
+    WatchedFolders,
 }
 
 /// The folder `node-N`.
@@ -107,6 +112,10 @@ pub(super) struct Machine {
     /// Whether a file in `joined` or `state` says that its node belongs to a cluster.
     pub(super) has_traces: bool,
     pub(super) folders: BTreeMap<NodeId, Folder>,
+    /// What its state file has.
+    pub(super) promise: Promise,
+    /// The files that the process has open, and since when, if they are no longer in its folder.
+    pub(super) unlinked: Option<(Instant, Folder)>,
     /// The machine to which its folder was copied in a move.
     pub(super) copied_to: Option<usize>,
     pub(super) is_frozen: bool,
@@ -123,6 +132,8 @@ pub(super) struct Process {
     pub(super) inputs: Vec<NodeInput>,
     /// Whether `/health` names another history.
     pub(super) warns: bool,
+    /// Whether its folder was put back, and nothing else keeps it from going on without a leader.
+    may_go_on: bool,
     configuration: Configuration,
     file: usize,
     out: NodeOutbox,
@@ -136,6 +147,8 @@ impl Machine {
             hints: Vec::new(),
             has_traces: false,
             folders: BTreeMap::new(),
+            promise: Promise::default(),
+            unlinked: None,
             copied_to: None,
             is_frozen: false,
             process: None,
@@ -148,6 +161,15 @@ impl Machine {
 
     pub(super) fn stop(&mut self) {
         (self.process, self.is_frozen) = (None, false);
+        self.unlinked = None;
+    }
+
+    /// Puts another folder in the place of the node's. A process goes on with the files that it has open.
+    pub(super) fn exchange_folder(&mut self, now: Instant, other: Folder) {
+        let own = std::mem::replace(self.folder(), other);
+        if self.process.is_some() {
+            self.unlinked.get_or_insert((now, own));
+        }
     }
 
     /// Returns the process, if it answers.
@@ -222,8 +244,13 @@ impl Machine {
             NodeInput::NameDisks(without != Some(Safeguard::DiskIdentity)),
         ];
         let is_late = guards::is_late_after_restore(node.view().term, served.into_iter());
-        inputs.extend((std::mem::take(&mut folder.is_outdated) || is_late).then_some(NodeInput::Rejoin));
+        let is_outdated = std::mem::take(&mut folder.is_outdated) || is_late;
         let gate = Gate::new(number, folder.served_at.clone());
+        if without == Some(Safeguard::StateFile) {
+            self.promise = Promise::default();
+        }
+        self.promise.hold_against(StoredCopy::of(&node.view()));
+        inputs.extend((is_outdated || self.promise.lack.is_some()).then_some(NodeInput::Rejoin));
         self.process = Some(Process {
             number,
             node,
@@ -232,6 +259,7 @@ impl Machine {
             links: BTreeMap::new(),
             inputs,
             warns: false,
+            may_go_on: !is_outdated,
             configuration: Configuration::default(),
             file: 0,
             out,
@@ -244,7 +272,13 @@ impl Machine {
         let Some(process) = self.process.as_mut().filter(|_| !self.is_frozen) else {
             return NodeOutbox::default();
         };
-        let folder = self.folders.entry(self.me.id).or_default();
+        let folder = match &mut self.unlinked {
+            Some((_, open)) => open,
+            None => self.folders.entry(self.me.id).or_default(),
+        };
+        if process.may_go_on && self.promise.may_go_on(process.node.core()).is_ok() {
+            process.inputs.push(NodeInput::GoOnAfter(self.promise.term));
+        }
         process.write(now, folder);
         let mut epoch = EpochGuard::new(process.node.view().term, process.node.view().last_index());
         for input in std::mem::take(&mut process.inputs).into_iter().chain([NodeInput::Tick]) {
@@ -265,6 +299,7 @@ impl Machine {
         if let Some(served_at) = process.gate.follow(&process.node, &process.addresses) {
             folder.served_at = served_at.to_vec();
         }
+        self.promise.follow(&view, process.node.history());
         self.has_traces |= view.last_index() > LogIndex::ZERO;
         std::mem::take(&mut process.out)
     }

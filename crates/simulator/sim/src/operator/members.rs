@@ -14,7 +14,7 @@ const CHANGE_TICKS: u64 = 30;
 
 impl Site {
     /// Draws a member. Returns its position among the members, and its machine.
-    fn draw_member(&mut self) -> (usize, usize) {
+    pub(super) fn draw_member(&mut self) -> (usize, usize) {
         let position = self.random.random_range(0..self.members.len());
         (position, self.members[position])
     }

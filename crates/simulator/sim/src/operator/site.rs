@@ -86,7 +86,7 @@ impl Site {
         self.steps.push(format!("{} ms: {step}", self.now().0 / 1_000));
     }
 
-    fn now(&self) -> Instant {
+    pub(super) fn now(&self) -> Instant {
         Instant(self.ticks * TICK.0)
     }
 
@@ -191,6 +191,7 @@ impl Site {
 
     fn turn(&mut self, at: usize) -> Result<(), Harm> {
         let (now, from) = (self.now(), self.machines[at].me.id);
+        self.watch_folder(at);
         let out = self.machines[at].turn(now);
         for (peer, bytes) in out.frames {
             // A node also answers one that is no member of its configuration.
@@ -207,6 +208,16 @@ impl Site {
         out.replies
             .into_iter()
             .try_for_each(|(request, reply)| self.receive(at, request, reply))
+    }
+
+    /// Ends a process that notices that its data is gone. Its service manager starts it again.
+    fn watch_folder(&mut self, at: usize) {
+        let machine = &self.machines[at];
+        let is_due = |(since, _): &(Instant, Folder)| self.now() >= *since + guards::FOLDER_CHECK_INTERVAL;
+        if !machine.is_frozen && machine.unlinked.as_ref().is_some_and(is_due) && self.has(Safeguard::WatchedFolders) {
+            self.machines[at].stop();
+            self.start(at);
+        }
     }
 
     fn give(&mut self, at: usize, input: NodeInput) {

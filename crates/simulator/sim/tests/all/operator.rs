@@ -28,15 +28,17 @@ fn each_safeguard_is_missed_within_2000_seeds() {
     let is_split: fn(&Harm) -> bool = |harm| matches!(harm, Harm::TwoSides(_));
     // Each search begins at a seed that has shown the harm before.
     for (safeguard, known, is_its_harm) in [
-        (Safeguard::DiskIdentity, 43, is_loss),
-        (Safeguard::RestoreAsks, 46, is_split),
-        (Safeguard::DoubtedCopies, 183, is_loss),
-        (Safeguard::TestedGreetings, 185, |harm| {
+        (Safeguard::DiskIdentity, 587, is_loss),
+        (Safeguard::RestoreAsks, 87, is_split),
+        (Safeguard::DoubtedCopies, 651, is_loss),
+        (Safeguard::TestedGreetings, 554, |harm| {
             matches!(harm, Harm::WrongAddress(_))
         }),
-        (Safeguard::FoundersNotice, 58, is_split),
+        (Safeguard::FoundersNotice, 70, is_split),
         (Safeguard::NeighbourFolders, 1, is_loss),
-        (Safeguard::CopiesRejoin, 194, is_loss),
+        (Safeguard::CopiesRejoin, 214, is_loss),
+        (Safeguard::StateFile, 38, is_loss),
+        (Safeguard::WatchedFolders, 15, |harm| *harm == Harm::Unstored),
     ] {
         let seed = (known..2_000)
             .chain(0..known)

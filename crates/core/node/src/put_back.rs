@@ -1,0 +1,191 @@
+//! Notices that a person has put back an earlier copy of a node's folder, and decides when that node counts again.
+//!
+//! For example, only Nodes 1 and 2 have stored entry 9, and Node 2 gets yesterday's folder. With Node 3, it could now elect a leader without
+//! the entry. So a host keeps a [`Promise`] outside of the folder, and holds the data against it at each boot. A node that lacks a part
+//! rejoins, like one with a wiped disk.
+//!
+//! If all folders were put back, no leader can admit it. The node then goes on without one, if
+//!
+//! 1. every voter has answered: those of its log, and those of its promise;
+//! 2. all of them have the members that its log has; and
+//! 3. no node that has answered has the entry that it lacks.
+//!
+//! It enters a term after all that it has known, and votes only for the best log among the voters. So it loses no entry that a voter still has.
+//! In all other cases, a person decides. This rule is not in the paper, so a search of `explore` checks it.
+
+use ftqueue::HistoryId;
+use raft_core::{Configuration, LogIndex, NodeId, Raft, RejoinReply, Standing, Term, View};
+use serde::{Deserialize, Serialize};
+
+use crate::guards::StoredCopy;
+use crate::{Replica, history};
+
+/// What a node had flushed when it last counted as a member. No restart may lose any of it.
+///
+/// 1. At a boot, call [`Promise::hold_against`]. If [`Promise::lack`] is set then, give the node [`crate::NodeInput::Rejoin`].
+/// 2. Call [`Promise::follow`] from time to time, and store the promise outside of the node's folder. An outdated one raises no false alarm.
+/// 3. When [`Promise::may_go_on`] says so, give the node [`crate::NodeInput::GoOnAfter`] with [`Promise::term`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Promise {
+    /// The name of its history, if it knew one.
+    pub history: Option<HistoryId>,
+    /// Its term.
+    pub term: Term,
+    /// Its vote in that term.
+    pub vote: Option<NodeId>,
+    /// The last entry that it knew to be committed.
+    pub committed: EntryId,
+    /// The last entry of its log.
+    pub last: EntryId,
+    /// The voters; during a change, the old and the new ones.
+    pub voters: Vec<NodeId>,
+    /// What the folder lacked when it was put back, until the node counts again.
+    pub lack: Option<Lack>,
+}
+
+/// An entry of a log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EntryId {
+    /// Its index.
+    pub index: LogIndex,
+    /// Its term; 0 if that is unknown.
+    pub term: Term,
+}
+
+/// The part of a promise that a folder lacks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Lack {
+    /// This entry.
+    Entry(EntryId),
+    /// Only the term, or the vote in it.
+    Vote,
+}
+
+/// Why a node whose folder was put back does not go on by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Obstacle {
+    /// It follows a leader, waits for one because it is no voter, or has gone on already.
+    NotDue,
+    /// This node can have the missing entry.
+    HasEntry(NodeId),
+    /// This voter has other members.
+    OtherMembers(NodeId),
+    /// This voter has not answered.
+    Silent(NodeId),
+}
+
+impl Promise {
+    /// Adds what the node has flushed since the last call. A node that rejoins promises nothing.
+    pub fn follow(&mut self, view: &View<'_, Replica>, history: Option<HistoryId>) {
+        if view.is_rejoining || view.durable_hard_state.voted_for == Some(NodeId::NOBODY) {
+            return;
+        }
+        let data = StoredCopy::of(view);
+        let entry_at = |index| data.term_at(index).map(|term| EntryId { index, term });
+        // After a boot, the node knows no commit until it has a leader.
+        let still_known = if self.committed.is_in(data) {
+            self.committed.index
+        } else {
+            LogIndex::ZERO
+        };
+        let committed = view.commit_index.max(still_known).min(view.durable_index);
+        // The terms are unknown while a snapshot from the leader is not flushed.
+        let (Some(committed), Some(last)) = (entry_at(committed), entry_at(view.durable_index)) else {
+            return;
+        };
+        *self = Promise {
+            history,
+            term: data.hard_state.term,
+            vote: data.hard_state.voted_for,
+            committed,
+            last,
+            voters: voters_of(view.configuration).collect(),
+            lack: None,
+        };
+    }
+
+    /// Sets [`Promise::lack`] for the data with which a node has booted. Forgets a promise of another history, as after a restore.
+    pub fn hold_against(&mut self, data: StoredCopy<'_>) {
+        if data.hard_state.term == Term(0) {
+            // The node rejoins anyway. It keeps the promise, because a person can still put an earlier folder back.
+            self.lack = None;
+        } else if !self.is_of_history(data) {
+            *self = Promise::default();
+        } else if data.hard_state.voted_for != Some(NodeId::NOBODY) {
+            self.lack = self.lack_in(data);
+        }
+    }
+
+    fn is_of_history(&self, data: StoredCopy<'_>) -> bool {
+        let is_other = |ours| history::settled_in(data.snapshot, data.log).is_some_and(|theirs| theirs != ours);
+        self.term.epoch() == data.hard_state.term.epoch() && !self.history.is_some_and(is_other)
+    }
+
+    fn lack_in(&self, data: StoredCopy<'_>) -> Option<Lack> {
+        let stored = data.hard_state;
+        let is_same_term = stored.term == self.term;
+        let lacks_vote =
+            stored.term < self.term || (is_same_term && self.vote.is_some() && stored.voted_for != self.vote);
+        // A leader can replace an entry that is not committed, but none of its own term.
+        let is_last_final = stored.term < self.term || (is_same_term && self.last.term == self.term);
+        if !self.committed.is_in(data) {
+            Some(Lack::Entry(self.committed))
+        } else if is_last_final && !self.last.is_in(data) {
+            Some(Lack::Entry(self.last))
+        } else {
+            lacks_vote.then_some(Lack::Vote)
+        }
+    }
+
+    /// Checks whether a node whose folder was put back may go on without a leader.
+    ///
+    /// # Errors
+    /// The node must wait. An obstacle that only a person can remove comes before a voter that is silent.
+    pub fn may_go_on(&self, raft: &Raft<Replica>) -> Result<(), Obstacle> {
+        let (me, members) = (raft.view().id, raft.view().configuration);
+        let (Some(lack), Some(answers), Standing::Voter) = (self.lack, raft.rejoin_answers(), members.standing(me))
+        else {
+            return Err(Obstacle::NotDue);
+        };
+        if let Lack::Entry(missing) = lack
+            && let Some((holder, _)) = answers.iter().find(|(_, answer)| missing.can_be_in(answer))
+        {
+            return Err(Obstacle::HasEntry(*holder));
+        }
+        let mut silent = None;
+        for voter in voters_of(members).chain(self.voters.iter().copied()) {
+            match answers.iter().find(|(from, _)| *from == voter) {
+                Some((_, answer)) if !are_same(&answer.configuration, members) => {
+                    return Err(Obstacle::OtherMembers(voter));
+                }
+                None if voter != me => silent = silent.or(Some(voter)),
+                _ => {}
+            }
+        }
+        silent.map_or(Ok(()), |voter| Err(Obstacle::Silent(voter)))
+    }
+}
+
+impl EntryId {
+    /// Reports whether a log has this entry, or a snapshot in its place.
+    fn is_in(self, data: StoredCopy<'_>) -> bool {
+        let is_same = |term| self.term == Term(0) || self.term == term;
+        self.index <= data.last_entry().1 && data.term_at(self.index).is_none_or(is_same)
+    }
+
+    /// Reports whether the log of an answer can have this entry. An answer names only its last one.
+    fn can_be_in(self, answer: &RejoinReply) -> bool {
+        answer.last_log_index >= self.index && answer.last_log_term >= self.term
+    }
+}
+
+fn voters_of(members: &Configuration) -> impl Iterator<Item = NodeId> {
+    members.ids().filter(|id| members.standing(*id) == Standing::Voter)
+}
+
+/// Reports whether two configurations differ at most in their addresses.
+fn are_same(one: &Configuration, other: &Configuration) -> bool {
+    let part = |member: &raft_core::Member| (member.id, member.is_voter, member.goal);
+    one.is_joint == other.is_joint && one.members.iter().map(part).eq(other.members.iter().map(part))
+}

@@ -1,0 +1,68 @@
+//! Reads from the state file what a node had promised, and tells the operator if its folder was [put back](node::put_back).
+
+use node::Node;
+use node::guards::StoredCopy;
+use node::put_back::{EntryId, Lack, Promise};
+use raft_core::Term;
+
+use super::prepare::state_of;
+use crate::activity::{State, state_file};
+use crate::config::{ClusterConfig, StorageKind};
+use crate::waiting::{Reason, lacking};
+
+/// Returns the promise of a node that has just booted, held against its data.
+///
+/// # Errors
+/// The data lacks a part of it, and nothing would keep the node from voting.
+pub(super) fn promise_at_boot(config: &ClusterConfig, node: &Node) -> Result<Promise, String> {
+    let data = StoredCopy::of(&node.view());
+    let state = state_of(config, data.node).filter(|_| config.storage != StorageKind::Memory);
+    let promise = state.map_or_else(Promise::default, |state| promise_in(state, data));
+    let Some(lack) = promise.lack else {
+        return Ok(promise);
+    };
+    if !config.features.rejoin_as_learner {
+        return Err(format!(
+            "the folder of {} was put back from an earlier copy, and lacks {}. With rejoin_as_learner = false, the node would vote at once, \
+             which can lose acknowledged operations. Start it with its latest folder, or with rejoin_as_learner = true. If you have put back \
+             the folders of all nodes, delete {} instead",
+            data.node,
+            lacking(lack),
+            state_file(&config.folder, data.node).display()
+        ));
+    }
+    tracing::warn!("{}", Reason::PutBack(lack, None));
+    Ok(promise)
+}
+
+/// Returns the promise in a state file, held against the data of its node.
+pub(crate) fn promise_in(state: State, data: StoredCopy<'_>) -> Promise {
+    let is_exact = state.promised.is_some();
+    let mut promise = state.promised.unwrap_or_else(|| Promise {
+        term: state.term,
+        committed: EntryId {
+            index: state.committed_on_disk,
+            term: Term(0),
+        },
+        voters: [state.voters, state.next_voters].concat(),
+        ..Promise::default()
+    });
+    promise.hold_against(data);
+    // The file of an earlier version can have a term that was never flushed.
+    if !is_exact && promise.lack == Some(Lack::Vote) {
+        promise.lack = None;
+    }
+    promise
+}
+
+/// Logs that the node goes on without a leader.
+pub(super) fn log_going_on(lack: Lack) {
+    match lack {
+        Lack::Entry(missing) => tracing::warn!(
+            "every voter has answered, and none has entry {}. So this node goes on with the best log that is left. Operations that only the \
+             replaced folders had are lost",
+            missing.index
+        ),
+        Lack::Vote => tracing::info!("every voter has answered, so this node goes on with the best log among them"),
+    }
+}

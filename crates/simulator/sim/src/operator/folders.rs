@@ -1,0 +1,110 @@
+//! The operator puts earlier copies of folders back, and deletes the data of nodes that run.
+
+use rand::RngExt;
+
+use super::ledger::Harm;
+use super::machine::Folder;
+use super::site::Site;
+
+/// The number of ticks in a second.
+const SECOND: u64 = 100;
+
+impl Site {
+    /// Copies the folders of a stopped cluster, lets it work, and puts all copies back. Only the later items may be lost.
+    pub(super) fn put_all_back(&mut self) -> Result<(), Harm> {
+        if !self.is_in_order()? {
+            return Ok(());
+        }
+        // The logs differ if a push is on its way, or a node has missed some.
+        let (_, early) = self.draw_member();
+        self.machines[early].stop();
+        let ticks = self.random.random_range(0..SECOND);
+        self.pass(ticks)?;
+        self.stop_members();
+        let members = self.members.clone();
+        let copies = Vec::from_iter(members.iter().map(|at| self.machines[*at].folder().clone()));
+        let items = self.ledger.of(self.epoch).items.len();
+        self.start_members();
+        self.pass(2 * SECOND)?;
+
+        self.note("put all folders back");
+        self.stop_members();
+        self.ledger.of(self.epoch).items.truncate(items);
+        for (at, copy) in members.into_iter().zip(copies) {
+            *self.machines[at].folder() = copy;
+            self.start(at);
+            let ticks = self.random.random_range(0..SECOND);
+            self.pass(ticks)?;
+        }
+        Ok(())
+    }
+
+    /// Puts back the copy of one folder, after its node has acknowledged items that another one lacks. Any third node can then be down.
+    pub(super) fn put_one_back(&mut self) -> Result<(), Harm> {
+        if self.members.len() < 2 {
+            return Ok(());
+        }
+        let (position, at) = self.draw_member();
+        let copy = self.machines[at].folder().clone();
+        let mut others = self.members.clone();
+        others.remove(position);
+        others.rotate_left(self.random.random_range(0..self.members.len() - 1));
+        let (behind, ahead) = others.split_at(others.len() / 2);
+        behind.iter().for_each(|other| self.machines[*other].stop());
+        self.pass(SECOND)?;
+
+        self.note(&format!("put back the folder of machine {at}"));
+        ahead.iter().for_each(|other| self.write_off(*other));
+        if self.random.random() {
+            self.machines[at].stop();
+        }
+        let now = self.now();
+        self.machines[at].exchange_folder(now, copy);
+        self.start(at);
+        behind.iter().for_each(|other| self.start(*other));
+        self.pass(2 * SECOND)?;
+        if !self.slips() {
+            self.start_members();
+        }
+        Ok(())
+    }
+
+    /// Deletes the data of one running node after the other, and waits each time until all are ready. Then restarts the cluster.
+    pub(super) fn delete_data_of_running_nodes(&mut self) -> Result<(), Harm> {
+        if self.members.len() < 3 {
+            return Ok(());
+        }
+        for at in self.members.clone() {
+            if !self.is_in_order()? {
+                return Ok(());
+            }
+            self.note(&format!("delete the data of machine {at}"));
+            let now = self.now();
+            self.machines[at].exchange_folder(now, Folder::default());
+            self.pass(2 * SECOND)?;
+        }
+        if !self.is_in_order()? {
+            return Ok(());
+        }
+        self.note("restart all nodes");
+        self.stop_members();
+        self.start_members();
+        match self.settle() {
+            Err(Harm::Stuck) => Err(Harm::Unstored),
+            Err(Harm::FalseAlarm(_)) => Ok(()),
+            other => other,
+        }
+    }
+
+    /// Reports whether all members are ready. An earlier slip can prevent that.
+    fn is_in_order(&mut self) -> Result<bool, Harm> {
+        match self.settle() {
+            Err(Harm::Stuck | Harm::FalseAlarm(_)) if self.is_careless => Ok(false),
+            settled => settled.map(|()| true),
+        }
+    }
+
+    fn stop_members(&mut self) {
+        self.members.iter().for_each(|at| self.machines[*at].stop());
+    }
+}
