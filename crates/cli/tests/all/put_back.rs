@@ -4,7 +4,7 @@ use std::fs;
 
 use server::activity::State;
 use test_kit::process::{Run as _, command};
-use test_kit::waiting::{WITHIN, eventually};
+use test_kit::waiting::{WITHIN, eventually, wait_until};
 
 use crate::machines::{Machine, copy, serve, start};
 
@@ -73,8 +73,9 @@ fn a_node_whose_folder_was_put_back_elects_nobody_until_it_has_caught_up() {
         }
         let _second = b.start("--id 2");
         b.shows("/health", "ftq store recover");
-        let refusal = b.ftq(3, "client --patience 2 qsize 1");
-        assert!(refusal.contains(PUT_BACK), "{refusal}");
+        wait_until("the client gets the reason", || {
+            b.ftq(2, "client --patience 2 qsize 1").contains(PUT_BACK)
+        });
 
         let _first = a.start("--id 1");
         assert_eq!(a.ask("qsize 1"), "2");

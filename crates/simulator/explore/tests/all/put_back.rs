@@ -101,7 +101,6 @@ fn an_earlier_folder_loses_a_commit_only_without_a_state_file() {
 }
 
 #[test]
-#[ignore = "slow: cargo xtask test --only sweeps"]
 fn nodes_go_on_without_a_leader_only_if_the_missing_entry_is_gone() {
     check_slips(15);
 }
