@@ -3,14 +3,22 @@
 //! `runner` runs the turns of all scenarios. `live` measures one turn of real nodes, in `processes` or `containers`, and `simulated` one in virtual time. Both
 //! return a `Measurement`. `series` calculates the mean of all turns and its range. `report`, `tables` and `plots` show the results, and do not depend on where
 //! the nodes ran. Real nodes are measured only from outside: by their `/metrics`, and by what the system reports.
+//!
+//! `ramp` searches the highest throughput, with the steps that `ramp_steps` measures. `load` sends the pushes of both turns and steps.
 
+mod chart;
 mod conditions;
 mod containers;
 mod live;
+mod load;
 mod machine;
 mod measurement;
+mod pdf_page;
 mod plots;
 mod processes;
+mod ramp;
+mod ramp_steps;
+mod ramp_words;
 mod render;
 mod report;
 mod runner;
@@ -18,17 +26,17 @@ mod scenario;
 mod series;
 mod simulated;
 mod tables;
+mod text;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use self::conditions::Conditions;
-use self::measurement::FIGURES;
 use self::render::Renderer;
 use self::report::{Evaluation, Results};
 use self::runner::EvaluationRunner;
-use self::scenario::{Comparison, Scenario};
+use self::scenario::{Comparison, Plan, Scenario};
 use crate::Build;
 use crate::exit::Exit;
 use crate::progress::Line;
@@ -36,25 +44,34 @@ use crate::signals::Signals;
 use crate::{files, folder_lock, out};
 
 const EXAMPLES: &str = "Examples:
-  ftq evaluate                              20 and 400 pushes a second, with 5 turns of 10 s each
-  ftq evaluate nodes --quick                3, 5 and 9 nodes, within some minutes
-  ftq evaluate leader --against simulator   gives the same figures on every machine
+  ftq evaluate                              takes about three minutes
+  ftq evaluate nodes --quick                compares 3, 5 and 9 nodes
+  ftq evaluate leader --against simulator   the same figures on every machine
 
-A file for --scenarios has 2 to 4 scenarios. The second one shows the required keys:
+A scenario pushes at a fixed rate. To find the highest throughput of real nodes,
+the rate rises until over 1 % of the answers take longer than 100 ms.
+
+A file for --scenarios has 2 to 4 scenarios. The second one here has only the
+required keys:
   [[scenario]]
   name = \"three in memory\"
-  nodes = 3                 # default: 5
-  storage = \"memory\"        # or \"log\"; default: \"sqlite\"
+  nodes = 3                # default: 5
+  storage = \"memory\"       # or \"log\"; default: \"sqlite\"
   pushes_per_s = 200
-  items = 10                # items of each push; default: 1
-  leader_dies = true        # kills the leader after half of the time; default: false
+  items = 10               # items of each push; default: 1
+  leader_dies = true       # kills the leader halfway; default: false
 
   [[scenario]]
   name = \"defaults\"
   pushes_per_s = 200
 
-The report has report.html, report.pdf, the plots as PDF, PNG and SVG, and all figures as CSV and
-JSON. One more run of each scenario is saved with the logs of its nodes.";
+  [[highest_throughput]]   # optional, for up to 4 clusters
+  nodes = 3
+  storage = \"log\"
+
+The report has report.html, report.pdf, the plots as PDF, PNG and SVG, and all
+figures as CSV and JSON. A sample run of each scenario is saved with the logs of
+its nodes.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -119,6 +136,15 @@ impl Against {
         }
     }
 
+    /// Returns the words that end a line of progress.
+    fn place(self) -> &'static str {
+        match self {
+            Against::Processes => "(nodes as processes)",
+            Against::Simulator => "(nodes in the simulator)",
+            Against::Compose => "(nodes in containers)",
+        }
+    }
+
     fn environment(self) -> &'static str {
         match self {
             Against::Processes => "Nodes as processes of this machine",
@@ -130,7 +156,7 @@ impl Against {
     /// Returns two notes for the report: about the environment, and about the saved runs.
     fn about(self) -> [String; 2] {
         let files =
-            |what: &str| format!("One more run of each scenario was saved. It is not part of these figures. {what}");
+            |what: &str| format!("A sample run of each scenario was saved. It is not part of these figures. {what}");
         match self {
             Against::Processes => [
                 String::new(),
@@ -141,7 +167,8 @@ impl Against {
                 files("Open its run.ftq with `ftq open`. The logs of its nodes are in the same folder:"),
             ],
             Against::Compose => [
-                "The nodes run the program of the image, not the one that is named below".to_owned(),
+                "The nodes run the program of the image, which can differ from the program that measured them"
+                    .to_owned(),
                 files("Runs in containers are not recorded, so there are only the logs of its nodes:"),
             ],
         }
@@ -155,10 +182,11 @@ impl Against {
 pub(crate) fn evaluate(args: &Evaluate, build: &Build) -> Result<Exit, String> {
     let signals = Signals::listen()?;
     let conditions = Conditions::collect(build);
-    let (title, scenarios) = match &args.scenarios {
-        Some(file) => (format!("The scenarios of {}", file.display()), scenario::read(file)?),
-        None => (args.comparison.title().to_owned(), args.comparison.scenarios()),
+    let (title, plan) = match &args.scenarios {
+        Some(file) => (format!("The scenarios of {}", file.display()), Plan::read(file)?),
+        None => (args.comparison.title().to_owned(), args.comparison.plan()),
     };
+    let scenarios = &plan.scenarios;
     let (turns, seconds) = if args.quick { (3, 3) } else { (args.turns, args.seconds) };
     let lasts = Duration::from_secs(seconds.into());
     scenarios.iter().try_for_each(|scenario| scenario.check(lasts))?;
@@ -170,6 +198,11 @@ pub(crate) fn evaluate(args: &Evaluate, build: &Build) -> Result<Exit, String> {
     }
     if args.against.contains(&Against::Compose) {
         containers::check_image(&args.image)?;
+    }
+    let names = scenarios.iter().map(|scenario| scenario.name.as_str());
+    let renderer = Renderer::new(&names.chain([title.as_str(), &conditions.command]).collect::<Vec<_>>())?;
+    if let Some(warning) = renderer.warning() {
+        out::warn(&warning);
     }
     let _lock = folder_lock::lock(&args.out, "an evaluation", "--out")?;
     prepare_folder(&args.out)?;
@@ -184,15 +217,20 @@ pub(crate) fn evaluate(args: &Evaluate, build: &Build) -> Result<Exit, String> {
         if args.against[..position].contains(against) {
             continue;
         }
-        let (series, saved_runs) = runner.run(*against, &scenarios, turns)?;
+        let (series, saved_runs) = runner.run(*against, scenarios, turns)?;
         if series.iter().any(|series| series.turns.is_empty()) {
             break;
         }
+        let ramps = runner.ramps(*against, &plan.highest_throughput)?;
+        let lacks_ramps = *against == Against::Simulator && !plan.highest_throughput.is_empty();
         results.push(Results {
             key: against.key(),
             environment: against.environment(),
             about: against.about(),
-            plots: plots::all(&series)?,
+            plots: plots::of_scenarios(&series)?,
+            ramp_plots: plots::of_ramps(&ramps)?,
+            ramps,
+            why_no_ramps: lacks_ramps.then_some(ramp_words::NOT_SIMULATED),
             series,
             saved_runs,
         });
@@ -216,8 +254,13 @@ pub(crate) fn evaluate(args: &Evaluate, build: &Build) -> Result<Exit, String> {
         seconds: lasts.as_secs_f64(),
         results,
     };
-    write(&evaluation, &args.out)?;
-    out::print(&evaluation.text(&args.out))?;
+    write(&evaluation, &plan, &renderer, &args.out)?;
+    let report = args.out.join("report.html");
+    out::print(&format!(
+        "{}\nThe report:  {}\n",
+        evaluation.summary(),
+        report.display()
+    ))?;
     Ok(signals.exit_code().map_or(Exit::Clean, Exit::Interrupted))
 }
 
@@ -249,11 +292,16 @@ fn prepare_folder(folder: &Path) -> Result<(), String> {
     {
         fs::remove_dir_all(old).map_err(failed)?;
     }
+    // The new report replaces all other files, but may lack this one.
+    let ramps = folder.join(tables::RAMPS);
+    if ramps.exists() {
+        fs::remove_file(ramps).map_err(failed)?;
+    }
     Ok(())
 }
 
 /// The files and folders of a report. An interrupted evaluation can also leave folders that start with `.tmp`, and so does the lock on Windows.
-const OURS: [&str; 11] = [
+const OURS: [&str; 12] = [
     RUNS,
     PLOTS,
     DATA,
@@ -265,6 +313,7 @@ const OURS: [&str; 11] = [
     "latencies.csv",
     "over_time.csv",
     "messages.csv",
+    tables::RAMPS,
 ];
 const DATA: &str = "evaluation.json";
 const SCENARIOS: &str = "scenarios.toml";
@@ -272,15 +321,14 @@ const RUNS: &str = "runs";
 const PLOTS: &str = "plots";
 
 /// Writes all files of the report.
-fn write(evaluation: &Evaluation, folder: &Path) -> Result<(), String> {
+fn write(evaluation: &Evaluation, plan: &Plan, renderer: &Renderer, folder: &Path) -> Result<(), String> {
     let write = |name: &str, bytes: &[u8]| files::write(&folder.join(name), bytes).map(drop);
     let plots = folder.join(PLOTS);
     fs::create_dir_all(&plots).map_err(|error| format!("{}: {error}", plots.display()))?;
-    let renderer = Renderer::new();
     let first_page = evaluation.first_page();
     let mut pages = vec![first_page.as_str()];
     for results in &evaluation.results {
-        for plot in &results.plots {
+        for plot in results.ramp_plots.iter().chain(&results.plots) {
             let name = format!("{PLOTS}/{}-{}", results.key, plot.name);
             write(&format!("{name}.svg"), plot.svg.as_bytes())?;
             write(&format!("{name}.png"), &renderer.png(&plot.svg)?)?;
@@ -290,8 +338,7 @@ fn write(evaluation: &Evaluation, folder: &Path) -> Result<(), String> {
     }
     write("report.pdf", &renderer.pdf(pages)?)?;
     write("report.html", evaluation.html().as_bytes())?;
-    let scenarios = evaluation.results[0].series.iter().map(|series| &series.scenario);
-    write(SCENARIOS, scenario::to_toml(scenarios)?.as_bytes())?;
+    write(SCENARIOS, plan.to_toml()?.as_bytes())?;
     for (name, table) in evaluation.tables()? {
         write(name, &table)?;
     }
@@ -299,27 +346,22 @@ fn write(evaluation: &Evaluation, folder: &Path) -> Result<(), String> {
     write(DATA, data.as_bytes())
 }
 
-impl Evaluation {
-    /// Returns the most important figures, for the terminal.
-    fn text(&self, folder: &Path) -> String {
-        const SHOWN: usize = 4;
-        let mut text = format!("{}\n", self.title);
-        for results in &self.results {
-            text += &format!("\n{:<32}", results.key);
-            for series in &results.series {
-                text += &format!("{:>26}", series.scenario.name);
-            }
-            for figure in &FIGURES[..SHOWN] {
-                text += &format!("\n{:<32}", format!("{}, {}", figure.name, figure.unit));
-                for series in &results.series {
-                    let mean = series
-                        .estimate(figure)
-                        .map_or("–".to_owned(), |estimate| report::shown(estimate.mean));
-                    text += &format!("{mean:>26}");
-                }
-            }
-            text.push('\n');
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_file_in_the_help_works_as_it_is_printed() {
+        let printed = crate::help::wrap(EXAMPLES);
+        assert_eq!(printed.trim_end(), EXAMPLES, "a line is too long");
+        let file = printed.lines().skip_while(|line| !line.contains("[[scenario]]"));
+        let file: Vec<&str> = file
+            .take_while(|line| line.is_empty() || line.starts_with(' '))
+            .collect();
+        let plan = Plan::parse(file.join("\n").as_bytes()).unwrap();
+        assert_eq!((plan.scenarios.len(), plan.highest_throughput.len()), (2, 1));
+        for scenario in plan.scenarios {
+            scenario.check(Duration::from_secs(10)).unwrap();
         }
-        text + &format!("\nThe report:  {}\n", folder.join("report.html").display())
     }
 }

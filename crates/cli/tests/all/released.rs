@@ -267,6 +267,23 @@ fn raft_events_of_each_release_are_judged_with_every_key() {
 }
 
 #[test]
+fn a_file_with_scenarios_gives_the_same_keys_and_columns() {
+    let (stored, report) = (released("a5220e04").join("evaluation"), tempfile::tempdir().unwrap());
+    let flags = ["--against", "simulator", "--turns", "2", "--seconds", "3", "--out"];
+    let mut evaluate = ftq_command(&["evaluate", "--scenarios", "scenarios.toml"]);
+    evaluate.args(flags).arg(report.path()).current_dir(&stored).succeed();
+    let [then, now] = [&stored, report.path()].map(|folder| keys(&read_json(&folder.join("evaluation.json"))));
+    // The kinds of messages are data, which differs with the run of a seed.
+    let is_missing = |key: &&String| !now.contains(*key) && !key.contains("messages_per_s.");
+    assert_eq!(then.iter().filter(is_missing).collect::<Vec<_>>(), [""; 0]);
+    for line in fs::read_to_string(stored.join("columns.txt")).unwrap().lines() {
+        let (file, columns) = line.split_once(' ').unwrap();
+        let table = fs::read_to_string(report.path().join(file)).unwrap();
+        assert!(table.starts_with(columns), "{file}");
+    }
+}
+
+#[test]
 fn patterns_of_each_release_find_two_leaders_of_one_term() {
     for release in WITH_CHECK {
         let (code, result) = json_in(release, &["check", "own.log", "--patterns", "own.patterns"]);

@@ -28,7 +28,7 @@ use crate::unavailable::{self, UnavailableNodes};
 use crate::{admin, dial, system};
 
 /// The number of operations in progress at once. Others wait.
-const CLIENTS_MAX: usize = 1_024;
+pub const CLIENTS_MAX: usize = 1_024;
 /// How often [`ClusterClient::submit_while`] asks whether to continue.
 const ASK_INTERVAL: Duration = Duration::from_millis(50);
 

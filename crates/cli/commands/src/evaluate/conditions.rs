@@ -8,6 +8,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use serde::Serialize;
 
 use crate::Build;
+use crate::out::counted;
 
 /// The conditions. Values that the system does not report are empty or 0.
 #[derive(Debug, Serialize)]
@@ -62,7 +63,11 @@ impl Conditions {
             0 => String::new(),
             bytes => format!(", {:.0} GB of memory", bytes as f64 / 1e9),
         };
-        format!("{} × {}{memory}, {}", self.processors, self.processor, self.system)
+        let processors = counted(self.processors as u64, "processor");
+        match self.processor.as_str() {
+            "" => format!("{processors}{memory}, {}", self.system),
+            model => format!("{processors} ({model}){memory}, {}", self.system),
+        }
     }
 }
 

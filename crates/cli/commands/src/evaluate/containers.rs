@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use server::config::{self, ClusterConfig};
 
 use super::live::Nodes;
-use super::scenario::Scenario;
+use super::scenario::Cluster;
 use crate::servers;
 
 pub(super) struct Containers {
@@ -26,22 +26,22 @@ pub(super) struct Containers {
 }
 
 impl Containers {
-    /// Prepares the containers for a scenario, with their data in `folder`.
+    /// Prepares the containers of a cluster, with their data in `folder`.
     ///
     /// # Errors
     /// The folder cannot be written.
-    pub(super) fn new(folder: &Path, scenario: &Scenario, image: &str) -> Result<Containers, String> {
+    pub(super) fn new(folder: &Path, cluster: Cluster, image: &str) -> Result<Containers, String> {
         let failed = |error: std::io::Error| format!("{}: {error}", folder.display());
         let folder = folder.canonicalize().map_err(failed)?;
         let owner = os::owner(&fs::metadata(&folder).map_err(failed)?);
         let (user, group) = owner.ok_or_else(|| format!("`--against compose` {}", os::NEEDS_UNIX))?;
-        let addresses = config::free_addresses(scenario.nodes.into()).map_err(|error| error.to_string())?;
+        let addresses = config::free_addresses(cluster.nodes.into()).map_err(|error| error.to_string())?;
         let named = addresses
             .iter()
             .zip(1..)
             .map(|((_, port), id)| (format!("node-{id}"), *port));
         let file = folder.join("cluster.toml");
-        servers::create_config(&file, &named.collect::<Vec<_>>(), scenario.storage)?;
+        servers::create_config(&file, &named.collect::<Vec<_>>(), cluster.storage)?;
         let project = format!("ftqueue-evaluate-{}", std::process::id());
         let service = |(id, (_, port)): (u16, &(String, u16))| {
             let service = json!({

@@ -1,27 +1,21 @@
 //! Measures one turn of real nodes, in processes or containers.
-//!
-//! Each push is sent when it is due, whether or not earlier ones were answered, and its latency is measured from that moment. So a slow cluster cannot hide
-//! waiting time: a client that waited for each answer would send less while the cluster stalls, and would measure only a few slow answers.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, Sender};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use ftqueue::{Answer, Label, Operation, QueueId, Write};
 use raft_core::NodeId;
 use server::cluster_client::{ClusterClient, ClusterEvent};
 use server::config::ClusterConfig;
 use ureq::Agent;
 
+use super::load::{Load, LoadClient, PushResult, START_MAX, create_queues, open_sessions};
 use super::measurement::{ANSWER_MAX, Counts, Measurement};
 use super::scenario::Scenario;
 use crate::signals::Signals;
 
-/// The time that the nodes have to elect their first leader.
-const START_MAX: Duration = Duration::from_secs(60);
 /// The interval at which the state of the cluster is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -72,7 +66,7 @@ pub(super) fn measure(
     let count = |id| counts_of(&agent, &config, id);
     let started = Instant::now();
     nodes.start()?;
-    let mut turn = Measurement::new(lasts);
+    let mut turn = Measurement::new(lasts, scenario.pushes_per_s);
     let first_leader = first_leader(&config, &count, started)?;
     turn.first_leader = nodes.starts_fast().then_some(first_leader);
     let events = Events::default();
@@ -93,7 +87,7 @@ pub(super) fn measure(
     let started_load = Instant::now();
     let stops = AtomicBool::new(false);
     let load = Load {
-        client: &client,
+        clients: &[LoadClient::new(client)],
         scenario,
         lasts,
         queues: &queues,
@@ -113,8 +107,7 @@ pub(super) fn measure(
         Ok::<_, String>(killed)
     };
     let killed = thread::scope(|scope| {
-        let stop = &stops;
-        scope.spawn(move || load.run(&results, stop));
+        scope.spawn(|| load.run(results, || stops.load(Ordering::Relaxed)));
         let supervised = supervise();
         stops.store(supervised.is_err() || signals.received(), Ordering::Relaxed);
         supervised
@@ -197,80 +190,6 @@ fn first_leader(
         thread::sleep(POLL_INTERVAL);
     }
     Err(format!("no leader was elected within {} s", START_MAX.as_secs()))
-}
-
-fn create_queues(client: &ClusterClient, queues: usize) -> Result<Vec<QueueId>, String> {
-    let made = (1..).take(queues).map(|label| {
-        let create = Operation::Write(Write::CreateQueue { label: Label(label) });
-        match client.submit(create, START_MAX).result {
-            Ok(Answer::Qid(qid)) => Ok(qid),
-            other => Err(format!("no queue can be created: {other:?}")),
-        }
-    });
-    made.collect()
-}
-
-/// Opens the sessions of the clients, which must not be part of the measurement. A client opens its session with its first write. This one is refused,
-/// because the label is taken.
-fn open_sessions(client: &ClusterClient) {
-    const CLIENTS: usize = 64;
-    let (sender, results) = mpsc::channel();
-    for _ in 0..CLIENTS {
-        let sender = sender.clone();
-        let create = Operation::Write(Write::CreateQueue { label: Label(1) });
-        client.start(create, None, START_MAX, move |done| drop(sender.send(done)));
-    }
-    drop(sender);
-    results.into_iter().for_each(drop);
-}
-
-/// The result of a push. Times count from the first push.
-struct PushResult {
-    due: Duration,
-    ended: Duration,
-    /// Whether the items were added.
-    is_success: bool,
-}
-
-/// The pushes of a turn. Each is sent when it is due, whether or not earlier ones were answered.
-struct Load<'a> {
-    client: &'a ClusterClient,
-    scenario: &'a Scenario,
-    lasts: Duration,
-    queues: &'a [QueueId],
-    started: Instant,
-}
-
-impl Load<'_> {
-    /// Sends all pushes. Each result goes to `results` as soon as it is known.
-    fn run(&self, results: &Sender<PushResult>, stops: &AtomicBool) {
-        for push in 0..self.scenario.pushes(self.lasts) {
-            let due = self.scenario.due(push);
-            thread::sleep(due.saturating_sub(self.started.elapsed()));
-            if stops.load(Ordering::Relaxed) {
-                return;
-            }
-            let (started, results) = (self.started, results.clone());
-            let operation = Operation::Write(push_of(self.scenario, self.queues, push));
-            self.client.start(operation, None, ANSWER_MAX, move |done| {
-                // The receiver waits for all results.
-                let _ = results.send(PushResult {
-                    due,
-                    ended: started.elapsed(),
-                    is_success: done.result.is_ok(),
-                });
-            });
-        }
-    }
-}
-
-/// Returns the push with this number. Pushes go to the queues in turn, and every item is different.
-pub(super) fn push_of(scenario: &Scenario, queues: &[QueueId], push: usize) -> Write {
-    let items = usize::from(scenario.items);
-    let first = push * items;
-    let items = (first..first + items).map(|item| item as i64).collect();
-    Write::push(queues[push % queues.len()], items)
-        .unwrap_or_else(|| unreachable!("the scenario was checked, so a push can have its items"))
 }
 
 /// Returns everything that a node has done since its start, by its own counters and by those of the system.

@@ -16,12 +16,14 @@ pub(super) const PARTS: usize = 40;
 pub(super) struct Measurement {
     /// The time in which pushes were sent.
     pub(super) lasted: Duration,
+    /// The time between two pushes.
+    pub(super) interval: Duration,
     /// The time from when each push was due until its answer, in microseconds.
     pub(super) latencies: Histogram<u64>,
     /// The number of pushes without an answer, or with an error.
     pub(super) unanswered: u64,
-    /// The number of answers in each part of the time.
-    pub(super) answered_in: [u32; PARTS],
+    /// The number of answers in each part of the time. An answer can count partly in several.
+    pub(super) answered_in: [f64; PARTS],
     /// The longest latency of the pushes that were due in each part, in microseconds. 0: none of them was answered.
     pub(super) slowest_in: [u64; PARTS],
     /// The time from the start of the nodes to the first leader.
@@ -57,14 +59,15 @@ pub(super) struct Counts {
 
 impl Measurement {
     /// Returns a measurement without values.
-    pub(super) fn new(lasted: Duration) -> Measurement {
+    pub(super) fn new(lasted: Duration, pushes_per_s: u32) -> Measurement {
         let most = u64::try_from(ANSWER_MAX.as_micros()).unwrap_or(u64::MAX);
         Measurement {
             lasted,
+            interval: Duration::from_secs(1) / pushes_per_s.max(1),
             latencies: Histogram::new_with_max(most, 3)
                 .unwrap_or_else(|error| unreachable!("the bounds are valid: {error}")),
             unanswered: 0,
-            answered_in: [0; PARTS],
+            answered_in: [0.0; PARTS],
             slowest_in: [0; PARTS],
             first_leader: None,
             next_leader: None,
@@ -79,8 +82,13 @@ impl Measurement {
     pub(super) fn add_answer(&mut self, due: Duration, ended: Duration) {
         let took = u64::try_from(ended.saturating_sub(due).as_micros()).unwrap_or(u64::MAX);
         self.latencies.saturating_record(took.max(1));
-        if let Some(part) = self.part(ended) {
-            self.answered_in[part] += 1;
+        // An answer is spread over the time between two pushes. Otherwise, a steady 12.5 answers in each part would count as 12 and 13 in turn.
+        let from = self.in_parts(ended);
+        let width = self.in_parts(self.interval);
+        let parts = self.answered_in.iter_mut().enumerate();
+        for (part, answers) in parts.take((from + width).ceil() as usize).skip(from as usize) {
+            let overlap = (from + width).min(part as f64 + 1.0) - from.max(part as f64);
+            *answers += overlap / width;
         }
         if let Some(part) = self.part(due) {
             self.slowest_in[part] = self.slowest_in[part].max(took);
@@ -89,8 +97,13 @@ impl Measurement {
 
     /// Returns the part of the turn to which a time belongs.
     fn part(&self, at: Duration) -> Option<usize> {
-        let part = (at.as_secs_f64() / self.lasted.as_secs_f64() * PARTS as f64) as usize;
+        let part = self.in_parts(at) as usize;
         (part < PARTS).then_some(part)
+    }
+
+    /// Returns how many parts of the turn a time lasts.
+    fn in_parts(&self, time: Duration) -> f64 {
+        time.as_secs_f64() / self.lasted.as_secs_f64() * PARTS as f64
     }
 
     /// Returns the latency that this percentage of the answers did not exceed, in milliseconds. Returns `None` if there are too few answers.
@@ -169,6 +182,15 @@ impl Figure {
     pub(super) fn of(&self, turn: &Measurement) -> Option<f64> {
         (self.of)(turn)
     }
+
+    /// Returns the name with the unit.
+    pub(super) fn label(&self) -> String {
+        match self.unit {
+            "" => self.name.to_owned(),
+            "a second" => format!("{} a second", self.name),
+            unit => format!("{}, in {unit}", self.name),
+        }
+    }
 }
 
 fn ms(duration: Option<Duration>) -> Option<f64> {
@@ -186,24 +208,26 @@ const fn figure(
 
 /// All figures, in the order of the report.
 pub(super) const FIGURES: [Figure; 17] = [
-    figure("p50_ms", "Half of the answers within", "ms", |turn| {
-        turn.percentile_ms(50.0)
+    figure("p50_ms", "Median latency", "ms", |turn| turn.percentile_ms(50.0)),
+    figure("p99_ms", "99th percentile of the latency", "ms", |turn| {
+        turn.percentile_ms(99.0)
     }),
-    figure("p99_ms", "99 % within", "ms", |turn| turn.percentile_ms(99.0)),
-    figure("p99_9_ms", "99.9 % within", "ms", |turn| turn.percentile_ms(99.9)),
+    figure("p99_9_ms", "99.9th percentile of the latency", "ms", |turn| {
+        turn.percentile_ms(99.9)
+    }),
     figure("answers_per_s", "Answers", "a second", |turn| {
         Some(turn.latencies.len() as f64 / turn.lasted.as_secs_f64())
     }),
     figure("unanswered", "Pushes without an answer, or with an error", "", |turn| {
         Some(turn.unanswered as f64)
     }),
-    figure("first_leader_ms", "First leader after", "ms", |turn| {
+    figure("first_leader_ms", "From the start to the first leader", "ms", |turn| {
         ms(turn.first_leader)
     }),
-    figure("next_leader_ms", "Next leader after the crash of one", "ms", |turn| {
+    figure("next_leader_ms", "From the crash to the next leader", "ms", |turn| {
         ms(turn.next_leader)
     }),
-    figure("next_answer_ms", "Next answer after that crash", "ms", |turn| {
+    figure("next_answer_ms", "From the crash to the next answer", "ms", |turn| {
         ms(turn.next_answer)
     }),
     figure("rpcs_per_s", "RPCs between nodes", "a second", |turn| {
@@ -212,10 +236,10 @@ pub(super) const FIGURES: [Figure; 17] = [
     figure("rpcs_per_push", "RPCs for each push", "", |turn| {
         Some(turn.counts.calls() as f64 / turn.pushes())
     }),
-    figure("messages_lost", "Messages lost", "", |turn| {
+    figure("messages_lost", "Lost messages between nodes", "", |turn| {
         Some(turn.counts.lost as f64)
     }),
-    figure("wire_kb_per_push", "Sent for each push", "kB", |turn| {
+    figure("wire_kb_per_push", "Sent between nodes for each push", "kB", |turn| {
         Some(turn.counts.wire_bytes as f64 / 1e3 / turn.pushes())
     }),
     figure("disk_kb_per_push", "Written to disks for each push", "kB", |turn| {
@@ -224,11 +248,11 @@ pub(super) const FIGURES: [Figure; 17] = [
     figure("cpu_ms_per_push", "Processor time for each push", "ms", |turn| {
         Some(turn.counts.processor?.as_secs_f64() * 1e3 / turn.pushes())
     }),
-    figure("memory_mb", "Peak memory of one node", "MB", |turn| {
+    figure("memory_mb", "Peak memory of the largest node", "MB", |turn| {
         Some(turn.counts.memory_bytes? as f64 / 1e6)
     }),
-    figure("flush_ms", "Flush of the idle disk", "ms", |turn| ms(turn.flush)),
-    figure("stolen_percent", "Processor time used by other machines", "%", |turn| {
+    figure("flush_ms", "One flush of the idle disk", "ms", |turn| ms(turn.flush)),
+    figure("stolen_percent", "Processor time lost to other machines", "%", |turn| {
         turn.stolen
     }),
 ];

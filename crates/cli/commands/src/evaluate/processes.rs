@@ -8,7 +8,7 @@ use server::config::ClusterConfig;
 use server::supervisor::Supervisor;
 
 use super::live::Nodes;
-use super::scenario::Scenario;
+use super::scenario::Cluster;
 use crate::cluster_run::ClusterRun;
 use crate::servers;
 
@@ -19,12 +19,12 @@ pub(super) struct Processes {
 }
 
 impl Processes {
-    /// Creates a cluster for a scenario in `folder`. With `is_recorded`, its run is written to `run.ftq`, which costs the nodes some time.
+    /// Creates a cluster in `folder`. With `is_recorded`, its run is written to `run.ftq`, which costs the nodes some time.
     ///
     /// # Errors
     /// The folder cannot be written, or the system refuses.
-    pub(super) fn new(folder: &Path, scenario: &Scenario, is_recorded: bool) -> Result<Processes, String> {
-        let (config, mut supervisor) = servers::new_cluster(folder, scenario.nodes.into(), scenario.storage)?;
+    pub(super) fn new(folder: &Path, cluster: Cluster, is_recorded: bool) -> Result<Processes, String> {
+        let (config, mut supervisor) = servers::new_cluster(folder, cluster.nodes.into(), cluster.storage)?;
         let mut run = None;
         if is_recorded {
             let (recorder, started) = ClusterRun::start(&config)?;

@@ -1,11 +1,15 @@
-//! Writes the results of an evaluation for people: an HTML page without external files, and the first page of the PDF.
+//! Writes the results of an evaluation for people: an HTML page without external files, the first page of the PDF, and a summary for the terminal.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use unicode_width::UnicodeWidthStr as _;
 
 use super::conditions::Conditions;
 use super::measurement::{FIGURES, Figure};
+use super::pdf_page::{BOLD, PdfPage, REGULAR, TEXT_SIZE};
 use super::plots::Plot;
+use super::ramp::{LATENCY_MAX_MS, Ramp};
 use super::series::{Estimate, Series};
+use super::text::{self, shown};
 use crate::out::counted;
 
 /// The results of an evaluation.
@@ -31,6 +35,11 @@ pub(super) struct Results {
     pub(super) about: [String; 2],
     pub(super) series: Vec<Series>,
     pub(super) plots: Vec<Plot>,
+    /// The searches for the highest throughput.
+    pub(super) ramps: Vec<Ramp>,
+    pub(super) ramp_plots: Vec<Plot>,
+    /// Why this environment has no ramp, although the plan has some.
+    pub(super) why_no_ramps: Option<&'static str>,
     /// The folders with the saved run and the logs of each scenario, relative to the report.
     pub(super) saved_runs: Vec<String>,
 }
@@ -38,39 +47,16 @@ pub(super) struct Results {
 const STYLE: &str = "
 :root { color-scheme: light; font: 16px/1.5 system-ui, sans-serif; color: #1c1c1a; background: #fff }
 body { max-width: 60rem; margin: 0 auto; padding: 1.5rem }
-h1 { font-size: 1.7rem; line-height: 1.2 } h2 { font-size: 1.3rem; margin-top: 2.5rem }
+h1 { font-size: 1.7rem; line-height: 1.2 } h2 { font-size: 1.3rem; margin-top: 2.5rem } h3 { font-size: 1.1rem; margin-top: 2rem }
 table { border-collapse: collapse; font-variant-numeric: tabular-nums; font-size: .92rem }
-caption { text-align: left; font-weight: 600; padding-bottom: .4rem }
 th, td { text-align: right; padding: .28rem .7rem; border-top: 1px solid #d8d8d2; vertical-align: top } th { font-weight: 600 }
 th:first-child, td:first-child { text-align: left; padding-left: 0 }
-small { color: #5c5c56; white-space: nowrap } .scroll { overflow-x: auto }
+small { color: #5c5c56; white-space: nowrap } .compared { color: inherit; font-weight: 600; white-space: normal } .scroll { overflow-x: auto }
 figure { margin: 1.5rem 0; overflow-x: auto } figure svg { width: 100%; min-width: 46rem; height: auto } code { font-size: .92em; overflow-wrap: anywhere }
 dl { display: grid; grid-template-columns: max-content 1fr; gap: .2rem 1rem } dt { font-weight: 600 } dd { margin: 0 }
 @media (max-width: 40rem) { dl { grid-template-columns: 1fr } }
 @media print { body { max-width: none; padding: 0 } figure, tr { break-inside: avoid } }
 ";
-
-/// Returns a number as text, with three significant digits and separated thousands.
-pub(super) fn shown(number: f64) -> String {
-    let magnitude = number.abs().max(1e-9).log10().floor();
-    let decimals = (2.0 - magnitude).clamp(0.0, 3.0) as usize;
-    let text = format!("{number:.decimals$}");
-    let text = if text.contains('.') {
-        text.trim_end_matches('0').trim_end_matches('.')
-    } else {
-        &text
-    };
-    let (sign, digits) = text.strip_prefix('-').map_or(("", text), |digits| ("−", digits));
-    let (whole, rest) = digits.split_at(digits.find('.').unwrap_or(digits.len()));
-    let mut grouped = String::new();
-    for (position, digit) in whole.chars().enumerate() {
-        if position > 0 && (whole.len() - position).is_multiple_of(3) {
-            grouped.push(',');
-        }
-        grouped.push(digit);
-    }
-    format!("{sign}{grouped}{rest}")
-}
 
 /// Returns the range of an estimate as text, or `None` if all turns had the same value.
 fn interval(estimate: &Estimate) -> Option<String> {
@@ -82,10 +68,18 @@ fn interval(estimate: &Estimate) -> Option<String> {
 fn compared(series: &[Series], other: &Series, figure: &Figure) -> Option<String> {
     let ratio = other.ratio(figure, series.first()?)?;
     let (low, high) = ratio.interval?;
-    if low > 1.0 {
-        Some(format!("× {}", shown(ratio.mean)))
+    let first = &series.first()?.scenario.name;
+    (low > 1.0 || high < 1.0).then(|| format!("{} “{first}”", ratio_in_words(ratio.mean)))
+}
+
+/// Returns the words that stand between a figure and the one that it is compared with.
+fn ratio_in_words(ratio: f64) -> String {
+    if ratio >= 2.0 {
+        format!("{} times as much as", shown(ratio))
+    } else if ratio > 1.0 {
+        format!("{} % more than", shown((ratio - 1.0) * 100.0))
     } else {
-        (high < 1.0).then(|| format!("÷ {}", shown(1.0 / ratio.mean)))
+        format!("{} % less than", shown((1.0 - ratio) * 100.0))
     }
 }
 
@@ -107,25 +101,22 @@ impl Evaluation {
                         @for series in self.scenarios() { dt { (series.scenario.name) } dd { (series.scenario.description()) } }
                     }
                     p {
-                        "Each scenario ran for " (self.length()) ", in turn with the others. "
+                        "Each scenario was measured in " (self.length()) ". In a turn, a new cluster gets pushes at a fixed rate; the scenarios take turns. "
                         "Each push was sent when it was due, whether or not earlier ones had been answered. Its latency is measured from that moment, "
                         "so the time in which a cluster stalls counts in full."
                     }
                     @for results in &self.results { (results.section()) }
-                    h2 { "How to read and repeat this evaluation" }
+                    h2 { "How the figures are counted" }
                     p {
-                        "Below each mean is a range. If you repeat the evaluation with the same number of turns, the new mean is in this range in 19 of 20 cases. "
-                        "“× 2” means twice the figure of the first scenario, and “÷ 2” half of it, compared turn by turn. "
-                        "It is shown only if chance would cause such a difference in fewer than 1 of 20 cases."
+                        "An RPC is a request from one node to another. Heartbeats count as RPCs, and answers do not. "
+                        "A message is lost if its receiver is down, cannot be reached, or does not keep up. "
+                        "For real nodes, the operating system counts the bytes written to disks: whole blocks, including the debug logs. "
+                        "The simulator counts the bytes of Raft's log. A dash means that a scenario has no such figure, or too few answers for this percentile."
                     }
+                    h2 { "How to repeat this evaluation" }
                     p {
-                        "RPCs are counted with heartbeats, but without answers. A message is lost if its receiver is down, cannot be reached, or does not keep up. "
-                        "The bytes written to disks are those that the system counts for the nodes: whole blocks, including the logs for people. "
-                        "In the simulator, they are the bytes that nodes write to their log files. A percentile is missing if there were too few answers."
-                    }
-                    p {
-                        "If the machine shares its disk and processors with others, its speed varies. The last lines of each table show it. "
-                        "So compare scenarios within one report, or reports with similar last lines."
+                        "A machine that shares its disk and processors with others changes its speed. For real nodes, the rows “One flush of the idle disk” and "
+                        "“Processor time lost to other machines” show that. Compare two reports only if these rows are similar."
                     }
                     dl {
                         dt { "Command" } dd { code { (self.conditions.command) } }
@@ -133,8 +124,8 @@ impl Evaluation {
                         dt { "Machine" } dd { (self.conditions.machine()) }
                     }
                     p {
-                        "The same folder has the figures for programs (" code { "figures.csv" } ", " code { "turns.csv" } ", " code { "latencies.csv" } ", " code { "over_time.csv" } ", " code { "messages.csv" } ", "
-                        code { "evaluation.json" } "), the scenarios (" code { "scenarios.toml" } "), and the plots as PDF, PNG and SVG."
+                        "The folder of this report also has the figures for programs, as CSV files and " code { "evaluation.json" } ", and the plots as PDF, PNG and SVG. "
+                        code { "ftq evaluate --scenarios scenarios.toml" } " measures the same scenarios again."
                     }
                 }
             }
@@ -157,78 +148,92 @@ impl Evaluation {
         format!("{turns} of {} s{early}", shown(self.seconds))
     }
 
-    /// Returns the first page of the PDF as SVG. It has the same tables as the HTML page.
-    pub(super) fn first_page(&self) -> String {
-        const WIDTH: u32 = 860;
-        const LEFT: u32 = 30;
-        const LINE: u32 = 21;
-        let mut y = 30;
-        let mut lines: Vec<Markup> = Vec::new();
-        // Adds a text, and moves down by `next` points.
-        let mut write = |x: u32, size: u32, is_bold: bool, text: &str, next: u32| {
-            let weight = if is_bold { "700" } else { "400" };
-            lines.push(html! { text x=(x) y=(y) font-size=(size) font-weight=(weight) { (text) } });
-            y += next;
-        };
-        write(LEFT, 20, true, &self.title, 30);
+    /// Returns the most important figures, for the terminal.
+    pub(super) fn summary(&self) -> String {
+        const SHOWN: usize = 4;
+        const LABEL_COLUMNS: usize = 40;
+        const COLUMNS: usize = 80;
+        let mut summary = format!("{}\n", self.title);
         for series in self.scenarios() {
-            write(
-                LEFT,
-                12,
-                false,
-                &format!("{}: {}", series.scenario.name, series.scenario.description()),
-                18,
-            );
-        }
-        let turns = format!(
-            "{}. In brackets: the range of a repetition's mean, in 19 of 20 cases.",
-            self.length()
-        );
-        for line in [
-            &turns,
-            &self.conditions.program(),
-            &self.conditions.machine(),
-            &self.conditions.command,
-        ] {
-            write(LEFT, 12, false, line, 18);
+            summary += &format!("  {}: {}\n", series.scenario.name, series.scenario.description());
         }
         for results in &self.results {
-            let column = |position: usize| LEFT + 270 + (WIDTH - 300) / results.series.len() as u32 * position as u32;
-            write(LEFT, 14, true, "", 14);
-            write(LEFT, 14, true, results.environment, 18);
-            write(LEFT, 12, false, &results.about[0], 24);
-            for (position, series) in results.series.iter().enumerate() {
-                write(column(position), 12, true, &series.scenario.name, 0);
+            let row = |label: &str, cell: &dyn Fn(&Series) -> String| {
+                let cells = results.series.iter().map(|series| {
+                    // A Chinese character takes two columns.
+                    let (cell, columns) = (cell(series), series.scenario.name.width().max(7) + 3);
+                    " ".repeat(columns.saturating_sub(cell.width())) + &cell
+                });
+                format!("{label:<LABEL_COLUMNS$}{}\n", cells.collect::<String>())
+            };
+            summary += "\n";
+            summary += &row(results.environment, &|series| series.scenario.name.clone());
+            for figure in results
+                .figures()
+                .filter(|figure| FIGURES[..SHOWN].iter().any(|main| main.key == figure.key))
+            {
+                let mean = |series: &Series| {
+                    series
+                        .estimate(figure)
+                        .map_or("–".to_owned(), |estimate| shown(estimate.mean))
+                };
+                summary += &row(&format!("  {}", figure.label()), &mean);
             }
-            write(LEFT, 12, false, "", LINE);
-            for figure in results.figures() {
-                write(LEFT, 12, false, &named(figure), 0);
-                for (position, series) in results.series.iter().enumerate() {
-                    let text = series.estimate(figure).map_or("–".to_owned(), |estimate| {
-                        let interval =
-                            interval(&estimate).map_or_else(String::new, |interval| format!("  [{interval}]"));
-                        shown(estimate.mean) + &interval
-                    });
-                    write(column(position), 12, false, &text, 0);
-                }
-                write(LEFT, 12, false, "", LINE);
+            if !results.ramps.is_empty() {
+                summary += &format!("\nHighest throughput, with 99 % of the answers within {LATENCY_MAX_MS} ms\n");
+            }
+            for ramp in &results.ramps {
+                summary += &format!("  {}\n", ramp.summary());
+            }
+            if let Some(why) = results.why_no_ramps {
+                summary += &format!("\n{}\n", text::lines(why, |line| line.width() <= COLUMNS).join("\n"));
             }
         }
-        html! {
-            svg xmlns="http://www.w3.org/2000/svg" width=(WIDTH) height=(y + 20) font-family="sans-serif" {
-                rect width="100%" height="100%" fill="#fff" {}
-                @for line in lines { (line) }
-            }
-        }
-        .into_string()
+        summary
     }
-}
 
-/// Returns the name of a figure with its unit.
-fn named(figure: &Figure) -> String {
-    match figure.unit {
-        "" => figure.name.to_owned(),
-        unit => format!("{}, {unit}", figure.name),
+    /// Returns the first page of the PDF as SVG. It has the same tables as the HTML page.
+    pub(super) fn first_page(&self) -> String {
+        let mut page = PdfPage::default();
+        page.heading(&self.title, 20.0);
+        for series in self.scenarios() {
+            page.paragraph(&format!("{}: {}", series.scenario.name, series.scenario.description()));
+        }
+        page.paragraph(&format!(
+            "Each figure is the mean of {}. A repetition gives a mean within the brackets in 19 of 20 cases.",
+            self.length()
+        ));
+        page.paragraph(&format!("Program: {}", self.conditions.program()));
+        page.paragraph(&format!("Machine: {}", self.conditions.machine()));
+        page.paragraph(&format!("Command: {}", self.conditions.command));
+        for results in &self.results {
+            page.heading(results.environment, 14.0);
+            page.paragraph(&results.about[0]);
+            let names = results.series.iter().map(|series| series.scenario.name.clone());
+            page.row("", &names.collect::<Vec<_>>(), BOLD);
+            for figure in results.figures() {
+                let cells = results.series.iter().map(|series| match series.estimate(figure) {
+                    None => "–".to_owned(),
+                    Some(estimate) => {
+                        shown(estimate.mean)
+                            + &interval(&estimate).map_or_else(String::new, |range| format!("  [{range}]"))
+                    }
+                });
+                page.row(&figure.label(), &cells.collect::<Vec<_>>(), REGULAR);
+            }
+            if let Some(first) = results.ramps.first() {
+                page.heading("Highest throughput", 14.0);
+                page.paragraph(&first.method());
+            }
+            for ramp in &results.ramps {
+                page.heading(&ramp.summary(), TEXT_SIZE);
+                page.paragraph(&ramp.details());
+            }
+            if let Some(why) = results.why_no_ramps {
+                page.paragraph(why);
+            }
+        }
+        page.svg()
     }
 }
 
@@ -248,8 +253,8 @@ impl Results {
                         None => "–",
                         Some(estimate) => {
                             (shown(estimate.mean))
-                            @if let Some(times) = compared(&self.series, series, figure) { " " b { (times) } }
-                            @if let Some(interval) = interval(&estimate) { br; small { (interval) } }
+                            @if let Some(interval) = interval(&estimate) { br; small { "range " (interval) } }
+                            @if let Some(words) = compared(&self.series, series, figure) { br; small.compared { (words) } }
                         }
                     }
                 }
@@ -258,13 +263,24 @@ impl Results {
         html! {
             h2 { (self.environment) }
             @if !self.about[0].is_empty() { p { (self.about[0]) "." } }
+            @if let Some(first) = self.ramps.first() {
+                h3 { "Highest throughput" }
+                ul { @for ramp in &self.ramps { li { b { (ramp.summary()) "." } " " (ramp.details()) } } }
+                @for plot in &self.ramp_plots { figure { (PreEscaped(&plot.svg)) } }
+                p { (first.method()) }
+            }
+            @if let Some(why) = self.why_no_ramps { p { (why) } }
+            h3 { "The scenarios, each at its fixed rate" }
+            p {
+                "Each figure is the mean of the turns. If you repeat the evaluation, the new mean lies within the range in 19 of 20 cases. "
+                "A comparison with the first scenario appears only where chance would cause the difference in fewer than 1 of 20 cases."
+            }
             div.scroll {
                 table {
-                    caption { "Figures" }
-                    thead { tr { th scope="col" { "Mean of the turns" } @for series in &self.series { th scope="col" { (series.scenario.name) } } } }
+                    thead { tr { th scope="col" { "Figure" } @for series in &self.series { th scope="col" { (series.scenario.name) } } } }
                     tbody {
                         @for figure in self.figures() {
-                            tr { th scope="row" { (named(figure)) } @for series in &self.series { (cell(figure, series)) } }
+                            tr { th scope="row" { (figure.label()) } @for series in &self.series { (cell(figure, series)) } }
                         }
                     }
                 }
@@ -285,8 +301,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_have_three_significant_digits() {
-        let texts = [0.0, 0.01234, 1.0, 1.2345, 42.04, 999.6, 12_345.6, -7.5].map(shown);
-        assert_eq!(texts, ["0", "0.012", "1", "1.23", "42", "1,000", "12,346", "−7.5"]);
+    fn a_comparison_is_said_in_words() {
+        let words = [20.0, 1.125, 1.0 / 2.46].map(ratio_in_words);
+        assert_eq!(words, ["20 times as much as", "12.5 % more than", "59.3 % less than"]);
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! 1. Each scenario runs once without being measured. This run is saved for the reader.
 //! 2. In each turn, every scenario runs once. The order is reversed in every second turn, so that a machine that becomes slower affects all of them.
+//! 3. Real nodes then run once more for each cluster whose highest throughput is searched.
 
 use std::fs;
 use std::path::Path;
@@ -15,8 +16,11 @@ use super::containers::Containers;
 use super::live::{self, Nodes};
 use super::measurement::Measurement;
 use super::processes::Processes;
-use super::scenario::Scenario;
+use super::ramp::{self, Ramp};
+use super::ramp_steps::{self, RampCluster};
+use super::scenario::{Cluster, Scenario};
 use super::series::Series;
+use super::text::shown;
 use super::{Against, Evaluate, RUNS, machine, simulated};
 use crate::files;
 use crate::progress::Line;
@@ -52,8 +56,7 @@ impl EvaluationRunner<'_> {
             })
             .collect();
         for scenario in scenarios {
-            self.line
-                .step(&format!("{}: {}, the run to save", against.key(), scenario.name));
+            self.show_step(against, &format!("Recording a sample run of “{}”", scenario.name));
             let name = format!("{RUNS}/{}-{}", against.key(), scenario.file_name());
             let folder = self.args.out.join(&name);
             fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
@@ -73,8 +76,10 @@ impl EvaluationRunner<'_> {
             };
             for position in order {
                 let scenario = &scenarios[position];
-                self.line
-                    .step(&format!("{}: {}, turn {turn} of {turns}", against.key(), scenario.name));
+                self.show_step(
+                    against,
+                    &format!("Measuring “{}”, turn {turn} of {turns}", scenario.name),
+                );
                 match self.turn(against, scenario, turn)? {
                     Some(measured) => round.push((position, measured)),
                     None => return Ok((series, saved_runs)),
@@ -85,6 +90,65 @@ impl EvaluationRunner<'_> {
             }
         }
         Ok((series, saved_runs))
+    }
+
+    /// Searches the highest throughput of each cluster. After a signal, returns the searches that are finished.
+    ///
+    /// Returns none for the simulator. Its nodes need no time to compute, so a search would only find the number of its clients.
+    ///
+    /// # Errors
+    /// The nodes cannot be started, or the folder cannot be written.
+    pub(super) fn ramps(&mut self, against: Against, clusters: &[Cluster]) -> Result<Vec<Ramp>, String> {
+        let mut ramps = Vec::new();
+        for cluster in clusters {
+            if against != Against::Simulator && !self.signals.received() {
+                ramps.extend(self.ramp(against, *cluster)?);
+            }
+        }
+        Ok(ramps)
+    }
+
+    fn ramp(&mut self, against: Against, cluster: Cluster) -> Result<Option<Ramp>, String> {
+        let lasts = ramp_steps::step_length(self.lasts);
+        // The nodes come first, so that they stop before their folder is deleted.
+        let mut running: Option<(RampCluster, TempDir)> = None;
+        let mut last_rate = 0;
+        let steps = ramp::search(ramp_steps::rate_max(lasts), |rate| {
+            let verb = if rate == last_rate { "Retrying" } else { "Trying" };
+            last_rate = rate;
+            let step = format!("{verb} {} pushes a second on “{}”", shown(rate.into()), cluster.name());
+            self.show_step(against, &step);
+            let (mut nodes, folder) = match running.take().filter(|(nodes, _)| nodes.has_room(rate)) {
+                Some(running) => running,
+                None => {
+                    os::flush_all_files();
+                    let folder = self.data_folder()?;
+                    let nodes = self.nodes(against, cluster, folder.path())?;
+                    (RampCluster::start(nodes, cluster, lasts)?, folder)
+                }
+            };
+            let step = nodes.measure(rate, self.signals);
+            running = Some((nodes, folder));
+            Ok(step)
+        })?;
+        Ok(steps.map(|steps| Ramp {
+            cluster,
+            step_seconds: lasts.as_secs_f64(),
+            steps,
+        }))
+    }
+
+    fn show_step(&mut self, against: Against, step: &str) {
+        self.line.step(&format!("{step} {}", against.place()));
+    }
+
+    /// Returns real nodes that are not recorded. They do not run yet.
+    fn nodes(&self, against: Against, cluster: Cluster, folder: &Path) -> Result<Box<dyn Nodes>, String> {
+        if against == Against::Compose {
+            Ok(Box::new(Containers::new(folder, cluster, &self.args.image)?))
+        } else {
+            Ok(Box::new(Processes::new(folder, cluster, false)?))
+        }
     }
 
     /// Creates a folder for the data of the nodes. It is deleted when the value is dropped.
@@ -103,11 +167,7 @@ impl EvaluationRunner<'_> {
         os::flush_all_files();
         let folder = self.data_folder()?;
         let flush = machine::flush_of(folder.path());
-        let mut nodes: Box<dyn Nodes> = if against == Against::Compose {
-            Box::new(Containers::new(folder.path(), scenario, &self.args.image)?)
-        } else {
-            Box::new(Processes::new(folder.path(), scenario, false)?)
-        };
+        let mut nodes = self.nodes(against, scenario.cluster(), folder.path())?;
         let measured = live::measure(&mut *nodes, scenario, self.lasts, self.signals)?;
         Ok(measured.map(|turn| Measurement { flush, ..turn }))
     }
@@ -124,10 +184,10 @@ impl EvaluationRunner<'_> {
         }
         let folder = self.data_folder()?;
         if against == Against::Compose {
-            let mut nodes = Containers::new(folder.path(), scenario, &self.args.image)?;
+            let mut nodes = Containers::new(folder.path(), scenario.cluster(), &self.args.image)?;
             live::measure(&mut nodes, scenario, self.lasts, self.signals)?;
         } else {
-            let mut nodes = Processes::new(folder.path(), scenario, true)?;
+            let mut nodes = Processes::new(folder.path(), scenario.cluster(), true)?;
             live::measure(&mut nodes, scenario, self.lasts, self.signals)?;
             nodes.finish()?;
             copy(&folder.path().join("run.ftq"), &to.join("run.ftq"))?;

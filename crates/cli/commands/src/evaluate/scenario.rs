@@ -1,7 +1,6 @@
 //! The scenarios to compare: the built-in ones, which differ in one thing, or those of a file.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
@@ -10,10 +9,13 @@ use node::protocol::WORKERS_MAX;
 use serde::{Deserialize, Serialize};
 use server::config::StorageKind;
 
+use crate::files;
 use crate::out::counted;
 
-/// The maximum rate at which one process can send pushes on time, in pushes a second.
-const RATE_MAX: u32 = 5_000;
+/// The maximum length of a file with scenarios, in bytes.
+const FILE_BYTES_MAX: usize = 1024 * 1024;
+/// The maximum rate at which one process can send each push on time, in pushes a second.
+pub(super) const RATE_MAX: u32 = 5_000;
 /// The maximum number of scenarios that fit into a plot and on a page.
 pub(super) const SCENARIOS_MAX: usize = 4;
 /// The maximum length of a name, in characters, for the same reason.
@@ -39,6 +41,39 @@ pub(super) struct Scenario {
     pub(super) leader_dies: bool,
 }
 
+/// The nodes of a cluster, without a load.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Cluster {
+    #[serde(default = "nodes")]
+    pub(super) nodes: u8,
+    #[serde(default)]
+    pub(super) storage: StorageKind,
+}
+
+impl Cluster {
+    /// Returns the name in tables and plots.
+    pub(super) fn name(self) -> String {
+        let storage = match self.storage {
+            StorageKind::Sqlite => "SQLite",
+            StorageKind::Log => "log files",
+            StorageKind::Memory => "memory",
+        };
+        format!("{}, {storage}", counted(self.nodes, "node"))
+    }
+}
+
+/// All that an evaluation measures. It is also the content of a file with scenarios.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Plan {
+    #[serde(rename = "scenario")]
+    pub(super) scenarios: Vec<Scenario>,
+    /// The clusters whose highest throughput is searched.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) highest_throughput: Vec<Cluster>,
+}
+
 fn nodes() -> u8 {
     5
 }
@@ -50,29 +85,40 @@ fn items() -> u16 {
 /// A built-in comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Comparison {
-    /// 20 and 400 pushes a second
+    /// 20 and 400 pushes a second; the highest throughput of 3 and 9 nodes
     Messages,
     /// Pushes of 1 item and of 1,000 items
     Payloads,
-    /// 3, 5 and 9 nodes
+    /// 3, 5 and 9 nodes, each with its highest throughput
     Nodes,
-    /// Memory, log files and SQLite
+    /// Memory, log files and SQLite, each with its highest throughput
     Storage,
     /// With and without a crash of the leader
     Leader,
 }
 
 impl Comparison {
-    /// Returns the scenarios.
-    pub(super) fn scenarios(self) -> Vec<Scenario> {
-        let base = Scenario {
-            name: String::new(),
+    /// Returns what it measures.
+    pub(super) fn plan(self) -> Plan {
+        let scenarios = self.scenarios();
+        let storage = StorageKind::default();
+        let highest_throughput = match self {
+            Comparison::Messages => [3, 9].map(|nodes| Cluster { nodes, storage }).into(),
+            Comparison::Nodes | Comparison::Storage => scenarios.iter().map(Scenario::cluster).collect(),
+            Comparison::Payloads | Comparison::Leader => Vec::new(),
+        };
+        Plan {
+            scenarios,
+            highest_throughput,
+        }
+    }
+
+    fn scenarios(self) -> Vec<Scenario> {
+        let cluster = Cluster {
             nodes: nodes(),
             storage: StorageKind::default(),
-            pushes_per_s: 100,
-            items: items(),
-            leader_dies: false,
         };
+        let base = Scenario::of(cluster, 100);
         let named = |name: &str| Scenario {
             name: name.to_owned(),
             ..base.clone()
@@ -122,47 +168,89 @@ impl Comparison {
     }
 }
 
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct ScenarioFile {
-    #[serde(rename = "scenario")]
-    scenarios: Vec<Scenario>,
-}
-
-/// Reads the scenarios of a file.
-///
-/// # Errors
-/// The file cannot be read, or has an unknown key or the wrong number of scenarios.
-pub(super) fn read(file: &Path) -> Result<Vec<Scenario>, String> {
-    let text = fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
-    let ScenarioFile { scenarios } = toml::from_str(&text).map_err(|error| format!("{}: {error}", file.display()))?;
-    if !(2..=SCENARIOS_MAX).contains(&scenarios.len()) {
-        let count = scenarios.len();
-        return Err(format!(
-            "{} has {count} [[scenario]]: use 2 to {SCENARIOS_MAX}",
-            file.display()
-        ));
+impl Plan {
+    /// Reads a file with scenarios.
+    ///
+    /// # Errors
+    /// The file cannot be read, is too long, or has an unknown key or the wrong number of scenarios or clusters.
+    pub(super) fn read(file: &Path) -> Result<Plan, String> {
+        let bytes = files::read(file, FILE_BYTES_MAX).map_err(|error| error.to_string());
+        let plan = bytes.and_then(|bytes| Plan::parse(&bytes));
+        plan.map_err(|why| format!("{}: {why}", file.display()))
     }
-    let names: BTreeSet<String> = scenarios.iter().map(Scenario::file_name).collect();
-    if names.len() < scenarios.len() {
-        return Err(format!(
-            "{}: the names of two scenarios are too similar, so their files would have the same name",
-            file.display()
-        ));
-    }
-    Ok(scenarios)
-}
 
-/// Returns scenarios as the text of a file, which [`read`] accepts.
-///
-/// # Errors
-/// A name cannot be written as TOML.
-pub(super) fn to_toml<'a>(scenarios: impl IntoIterator<Item = &'a Scenario>) -> Result<String, String> {
-    let scenarios = scenarios.into_iter().cloned().collect();
-    toml::to_string(&ScenarioFile { scenarios }).map_err(|error| error.to_string())
+    /// Returns the plan in the content of a file.
+    ///
+    /// # Errors
+    /// As for [`Plan::read`].
+    pub(super) fn parse(bytes: &[u8]) -> Result<Plan, String> {
+        const HELP: &str = "`ftq evaluate --help` shows a file with scenarios";
+        if bytes.len() > FILE_BYTES_MAX {
+            return Err(format!("it is longer than {} MiB. {HELP}", FILE_BYTES_MAX >> 20));
+        }
+        let text = str::from_utf8(bytes).map_err(|_| format!("it is no text in UTF-8. {HELP}"))?;
+        let plan: Plan = toml::from_str(text).map_err(|error| error.to_string())?;
+        let count = plan.scenarios.len();
+        if !(2..=SCENARIOS_MAX).contains(&count) {
+            return Err(format!("it has {count} [[scenario]]: use 2 to {SCENARIOS_MAX}"));
+        }
+        let names: BTreeSet<String> = plan.scenarios.iter().map(Scenario::file_name).collect();
+        if names.len() < count {
+            return Err(
+                "the names of two scenarios are too similar, so their files would have the same name".to_owned(),
+            );
+        }
+        let clusters = &plan.highest_throughput;
+        if clusters.len() > SCENARIOS_MAX {
+            let count = clusters.len();
+            return Err(format!(
+                "it has {count} [[highest_throughput]]: use at most {SCENARIOS_MAX}"
+            ));
+        }
+        for (position, cluster) in clusters.iter().enumerate() {
+            let nodes = cluster.nodes;
+            if !(1..=WORKERS_MAX).contains(&nodes.into()) {
+                return Err(format!("[[highest_throughput]]: 1 to {WORKERS_MAX} nodes, not {nodes}"));
+            }
+            if clusters[..position].contains(cluster) {
+                return Err(format!(
+                    "two [[highest_throughput]] have {}: remove one",
+                    cluster.name()
+                ));
+            }
+        }
+        Ok(plan)
+    }
+
+    /// Returns the text of a file that [`Plan::read`] accepts.
+    ///
+    /// # Errors
+    /// A name cannot be written as TOML.
+    pub(super) fn to_toml(&self) -> Result<String, String> {
+        toml::to_string(self).map_err(|error| error.to_string())
+    }
 }
 
 impl Scenario {
+    /// Returns a scenario without a name, in which a cluster gets pushes of one item.
+    pub(super) fn of(cluster: Cluster, pushes_per_s: u32) -> Scenario {
+        Scenario {
+            name: String::new(),
+            nodes: cluster.nodes,
+            storage: cluster.storage,
+            pushes_per_s,
+            items: items(),
+            leader_dies: false,
+        }
+    }
+
+    pub(super) fn cluster(&self) -> Cluster {
+        Cluster {
+            nodes: self.nodes,
+            storage: self.storage,
+        }
+    }
+
     /// Checks whether the scenario is possible, with turns of this length.
     ///
     /// # Errors
@@ -217,15 +305,11 @@ impl Scenario {
 
     /// Describes the scenario in a few words.
     pub(super) fn description(&self) -> String {
-        let storage = match self.storage {
-            StorageKind::Sqlite => "SQLite",
-            StorageKind::Log => "log files",
-            StorageKind::Memory => "memory",
-        };
         format!(
-            "{}, {storage}, {} pushes a second with {}{}",
-            counted(self.nodes, "node"),
+            "{}, {} {} a second with {}{}",
+            self.cluster().name(),
             self.pushes_per_s,
+            if self.pushes_per_s == 1 { "push" } else { "pushes" },
             counted(self.items, "item"),
             if self.leader_dies {
                 " each; the leader is killed after half of the time"
@@ -245,6 +329,8 @@ impl Scenario {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use clap::ValueEnum as _;
 
     use super::*;
@@ -252,9 +338,9 @@ mod tests {
     #[test]
     fn the_built_in_scenarios_are_possible() {
         for comparison in Comparison::value_variants() {
-            let scenarios = comparison.scenarios();
-            assert!(scenarios.len() >= 2);
-            for scenario in &scenarios {
+            let plan = comparison.plan();
+            assert_eq!(Plan::parse(plan.to_toml().unwrap().as_bytes()).unwrap(), plan);
+            for scenario in &plan.scenarios {
                 scenario.check(Duration::from_secs(10)).unwrap();
             }
         }
@@ -276,18 +362,22 @@ mod tests {
         let file = folder.path().join("mine.toml");
         let read_text = |text: &str| {
             fs::write(&file, text).unwrap();
-            read(&file)
+            Plan::read(&file)
         };
         let one = "[[scenario]]\nname = \"slow\"\npushes_per_s = 5\n";
         let two = format!("{one}[[scenario]]\nname = \"fast\"\npushes_per_s = 50\nstorage = \"memory\"\n");
         let read = read_text(&two).unwrap();
         assert_eq!(
-            (read[0].nodes, read[0].items, read[1].storage),
+            (
+                read.scenarios[0].nodes,
+                read.scenarios[0].items,
+                read.scenarios[1].storage
+            ),
             (5, 1, StorageKind::Memory)
         );
         assert!(read_text(one).unwrap_err().contains("has 1 [[scenario]]: use 2 to 4"));
         assert_eq!(
-            read_text(&to_toml(&read).unwrap()).unwrap(),
+            read_text(&read.to_toml().unwrap()).unwrap(),
             read,
             "the written file has the same scenarios"
         );
@@ -301,5 +391,23 @@ mod tests {
                 .unwrap_err()
                 .contains("names")
         );
+        let clusters = |counts: &[u8]| {
+            let tables = counts
+                .iter()
+                .map(|nodes| format!("[[highest_throughput]]\nnodes = {nodes}\n"));
+            read_text(&(two.clone() + &tables.collect::<String>()))
+        };
+        assert_eq!(clusters(&[1, 2, 3, 15]).unwrap().highest_throughput.len(), 4);
+        for (counts, why) in [
+            (&[0][..], "1 to 15 nodes, not 0"),
+            (&[3, 16], "1 to 15 nodes, not 16"),
+            (&[3, 5, 3], "have 3 nodes, SQLite: remove one"),
+            (&[1, 2, 3, 4, 5], "use at most 4"),
+        ] {
+            assert!(clusters(counts).unwrap_err().contains(why), "{why}");
+        }
+        let padded = |length: usize| read_text(&(two.clone() + &"#".repeat(length - two.len())));
+        assert_eq!(padded(FILE_BYTES_MAX).unwrap(), read);
+        assert!(padded(FILE_BYTES_MAX + 1).unwrap_err().contains("longer than 1 MiB"));
     }
 }

@@ -101,7 +101,7 @@ impl Series {
         let of_part = |part: usize| {
             let answers = self.turns.iter().map(|turn| {
                 let lasts = turn.lasted.as_secs_f64() / PARTS as f64;
-                f64::from(turn.answered_in[part]) / lasts
+                turn.answered_in[part] / lasts
             });
             answers.sum::<f64>() / count
         };
@@ -135,7 +135,10 @@ impl Series {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
+    use crate::evaluate::scenario::Cluster;
 
     /// Calculated manually: the numbers 1, 2 and 3 have the mean 2 and the deviation 1, and 4.303 · √(2/3) = 3.513.
     #[test]
@@ -149,6 +152,42 @@ mod tests {
         );
         assert_eq!(Estimate::of(&[7.0]).unwrap().interval, None);
         assert_eq!(Estimate::of(&[]), None);
+    }
+
+    /// Returns the answers a second over a turn in which the push that is due at a time is answered at `answer` of it.
+    fn rates(pushes_per_s: u32, seconds: u64, answer: impl Fn(Duration) -> Duration) -> Vec<f64> {
+        let cluster = Cluster {
+            nodes: 3,
+            storage: Default::default(),
+        };
+        let (scenario, lasts) = (Scenario::of(cluster, pushes_per_s), Duration::from_secs(seconds));
+        let mut turn = Measurement::new(lasts, pushes_per_s);
+        for due in (0..scenario.pushes(lasts)).map(|push| scenario.due(push)) {
+            turn.add_answer(due, answer(due));
+        }
+        let turns = vec![turn];
+        Series { scenario, turns }.answers_per_s()
+    }
+
+    #[test]
+    fn a_steady_rate_is_a_flat_line() {
+        for rate in [1, 3, 7, 20, 50, 333, 400] {
+            for seconds in [1, 3, 10, 61] {
+                // The first part also has the time before the first answer.
+                for shown in &rates(rate, seconds, |due| due + Duration::from_millis(3))[1..] {
+                    let error = shown / f64::from(rate) - 1.0;
+                    assert!(error.abs() < 1e-3, "{shown} for {rate} in {seconds} s");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_stall_is_a_gap_and_then_a_peak() {
+        let stall = Duration::from_secs(5)..Duration::from_secs(6);
+        let shown = rates(50, 10, |due| if stall.contains(&due) { stall.end } else { due });
+        let rounded: Vec<f64> = shown[19..26].iter().map(|rate| rate.round()).collect();
+        assert_eq!(rounded, [50.0, 0.0, 0.0, 0.0, 0.0, 250.0, 50.0]);
     }
 
     /// All numbers are drawn from the same distribution.

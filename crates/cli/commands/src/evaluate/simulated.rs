@@ -13,7 +13,7 @@ use raft_core::{COMPACT_AFTER_ENTRIES, Event, Instant, NodeId, Rules, Timing};
 use sim::{Fault, FaultKinds, FaultSpec, Progress, Settings, UnflushedTail, run_observed};
 use trace::RunEventKind;
 
-use super::live::push_of;
+use super::load::push_of;
 use super::measurement::Measurement;
 use super::scenario::Scenario;
 
@@ -178,7 +178,7 @@ impl Meter {
         for (at, client, _) in pushes.clone() {
             due.entry(*client).or_default().push_back(since_load(*at));
         }
-        let mut turn = Measurement::new(lasts);
+        let mut turn = Measurement::new(lasts, run.settings.rate);
         turn.counts.disk_bytes = Some(0);
         Meter {
             turn,

@@ -4,21 +4,29 @@ use csv::Writer;
 use serde_json::{Value, json};
 
 use super::measurement::FIGURES;
+use super::ramp::{LATENCY_MAX_MS, Ramp};
 use super::report::{Evaluation, Results};
 use super::series::{Estimate, Series};
 
 /// The percentiles of the latencies, in addition to 0 to 99.
 const FINE_PERCENTILES: [f64; 4] = [99.5, 99.9, 99.99, 100.0];
 
+/// The file with the steps of all ramps. A report without a ramp has none.
+pub(super) const RAMPS: &str = "highest_throughput.csv";
+
 impl Evaluation {
     /// Returns all results as one object.
     pub(super) fn to_json(&self) -> Value {
         let results = self.results.iter().map(|results| {
-            json!({
+            let mut object = json!({
                 "environment": results.key,
                 "about": [results.environment, &results.about[0]],
                 "scenarios": results.series.iter().map(series_to_json).collect::<Vec<_>>(),
-            })
+            });
+            if !results.ramps.is_empty() {
+                object["highest_throughput"] = results.ramps.iter().map(ramp_to_json).collect();
+            }
+            object
         });
         json!({
             "title": self.title,
@@ -85,14 +93,74 @@ impl Evaluation {
                 messages.row(&[key, name, kind, &series.messages_per_s(kind).to_string()])?;
             }
         }
-        Ok(vec![
+        let mut tables = vec![
             ("figures.csv", figures.finish()?),
             ("turns.csv", turns.finish()?),
             ("latencies.csv", latencies.finish()?),
             ("over_time.csv", over_time.finish()?),
             ("messages.csv", messages.finish()?),
-        ])
+        ];
+        if self.results.iter().any(|results| !results.ramps.is_empty()) {
+            tables.push((RAMPS, self.ramp_table()?));
+        }
+        Ok(tables)
     }
+
+    /// Returns a row for each step of each ramp. Only the row of the highest throughput names the limit.
+    fn ramp_table(&self) -> Result<Vec<u8>, String> {
+        let mut table = Table::new(&[
+            "environment",
+            "nodes",
+            "storage",
+            "pushes_per_s",
+            "answers_per_s",
+            "p50_ms",
+            "p99_ms",
+            "unanswered",
+            "keeps_up",
+            "is_highest",
+            "limit",
+        ])?;
+        let optional = |number: Option<f64>| number.map_or_else(String::new, |number| number.to_string());
+        for results in &self.results {
+            for ramp in &results.ramps {
+                for step in &ramp.steps {
+                    let is_highest = ramp.highest() == Some(step);
+                    table.row(&[
+                        results.key,
+                        &ramp.cluster.nodes.to_string(),
+                        &ramp.cluster.storage.to_string(),
+                        &step.pushes_per_s.to_string(),
+                        &step.answers_per_s.to_string(),
+                        &optional(step.p50_ms),
+                        &optional(step.p99_ms),
+                        &step.unanswered.to_string(),
+                        &step.keeps_up().to_string(),
+                        &is_highest.to_string(),
+                        if is_highest { ramp.limit().key() } else { "" },
+                    ])?;
+                }
+            }
+        }
+        table.finish()
+    }
+}
+
+fn ramp_to_json(ramp: &Ramp) -> Value {
+    let steps = ramp.steps.iter().map(|step| {
+        let mut object = json!(step);
+        object["keeps_up"] = step.keeps_up().into();
+        object
+    });
+    json!({
+        "nodes": ramp.cluster.nodes,
+        "storage": ramp.cluster.storage,
+        "answers_per_s": ramp.highest().map(|step| step.answers_per_s),
+        "limit": ramp.limit().key(),
+        "p99_max_ms": LATENCY_MAX_MS,
+        "step_seconds": ramp.step_seconds,
+        "steps": steps.collect::<Vec<_>>(),
+    })
 }
 
 fn series_to_json(series: &Series) -> Value {
