@@ -49,7 +49,7 @@ const EXAMPLES: &str = "Examples:
   ftq evaluate leader --against simulator   the same figures on every machine
 
 A scenario pushes at a fixed rate. To find the highest throughput of real nodes,
-the rate rises until over 1 % of the answers take longer than 100 ms.
+the rate rises until over 1 % of the answers take longer than 250 ms.
 
 A file for --scenarios has 2 to 4 scenarios. The second one here has only the
 required keys:

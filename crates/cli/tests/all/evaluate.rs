@@ -126,7 +126,7 @@ fn the_rate_rises_until_the_latency_breaks() {
         let (kept_up, failed) = steps.split_at(steps.partition_point(|step| step["keeps_up"] == true));
         let answers = kept_up.iter().map(|step| step["answers_per_s"].as_f64().unwrap());
         assert_eq!(ramp["answers_per_s"].as_f64(), answers.reduce(f64::max), "{ramp:#}");
-        let breaks = |step: &Value| step["unanswered"] != 0 || step["p99_ms"].as_f64().unwrap() > 100.0;
+        let breaks = |step: &Value| step["unanswered"] != 0 || step["p99_ms"].as_f64().unwrap() > 250.0;
         assert!(!kept_up.iter().any(breaks) && failed.iter().all(breaks), "{ramp:#}");
         assert_eq!(failed.is_empty(), ramp["limit"] == "bound", "{ramp:#}");
         let rows = read("highest_throughput.csv");

@@ -137,6 +137,7 @@ fn parse_processor_ticks(stat: &str) -> Option<ProcessorTicks> {
     Some(ProcessorTicks {
         all: ticks.iter().sum(),
         stolen: *ticks.get(7)?,
+        idle: ticks.get(3..5)?.iter().sum(),
     })
 }
 
@@ -158,6 +159,7 @@ mod tests {
         let before = parse_processor_ticks("cpu  10 0 10 70 0 0 0 10 0 0\ncpu0 1 1\n").unwrap();
         let after = parse_processor_ticks("cpu  30 0 20 100 10 0 0 40 5 0\n").unwrap();
         assert_eq!(after.stolen_since(before), 30.0);
+        assert_eq!(after.busy_since(before), 60.0);
         assert!(parse_processor_ticks("cpu  1 2 3\n").is_none());
     }
 

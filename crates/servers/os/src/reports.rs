@@ -41,9 +41,17 @@ pub struct ProcessorTicks {
     pub(crate) all: u64,
     /// The part that other virtual machines on the same host used.
     pub(crate) stolen: u64,
+    /// The part in which a processor had nothing to do.
+    pub(crate) idle: u64,
 }
 
 impl ProcessorTicks {
+    /// Returns the part since `before` that was not idle, in percent.
+    pub fn busy_since(self, before: ProcessorTicks) -> f64 {
+        let all = self.all.saturating_sub(before.all);
+        all.saturating_sub(self.idle.saturating_sub(before.idle)) as f64 / all.max(1) as f64 * 100.0
+    }
+
     /// Returns the part that other virtual machines used since `before`, in percent.
     pub fn stolen_since(self, before: ProcessorTicks) -> f64 {
         self.stolen.saturating_sub(before.stolen) as f64 / self.all.saturating_sub(before.all).max(1) as f64 * 100.0

@@ -18,6 +18,8 @@ pub(super) struct Measurement {
     pub(super) lasted: Duration,
     /// The time between two pushes.
     pub(super) interval: Duration,
+    /// The time from the first push to the last answer.
+    pub(super) last_answer: Duration,
     /// The time from when each push was due until its answer, in microseconds.
     pub(super) latencies: Histogram<u64>,
     /// The number of pushes without an answer, or with an error.
@@ -66,6 +68,7 @@ impl Measurement {
             interval: Duration::from_secs(1) / pushes_per_s.max(1),
             latencies: Histogram::new_with_max(most, 3)
                 .unwrap_or_else(|error| unreachable!("the bounds are valid: {error}")),
+            last_answer: Duration::ZERO,
             unanswered: 0,
             answered_in: [0.0; PARTS],
             slowest_in: [0; PARTS],
@@ -82,6 +85,7 @@ impl Measurement {
     pub(super) fn add_answer(&mut self, due: Duration, ended: Duration) {
         let took = u64::try_from(ended.saturating_sub(due).as_micros()).unwrap_or(u64::MAX);
         self.latencies.saturating_record(took.max(1));
+        self.last_answer = self.last_answer.max(ended);
         // An answer is spread over the time between two pushes. Otherwise, a steady 12.5 answers in each part would count as 12 and 13 in turn.
         let from = self.in_parts(ended);
         let width = self.in_parts(self.interval);
@@ -111,6 +115,11 @@ impl Measurement {
         // With fewer answers, this would only be the slowest one.
         let is_known = self.latencies.len() as f64 * (100.0 - percent) >= 99.999;
         is_known.then(|| self.latencies.value_at_quantile(percent / 100.0) as f64 / 1e3)
+    }
+
+    /// Returns the rate of the answers. For a cluster that falls behind, it is lower than that of the pushes.
+    pub(super) fn answers_per_s(&self) -> f64 {
+        self.latencies.len() as f64 / self.lasted.max(self.last_answer).as_secs_f64()
     }
 
     /// Returns the number of answered pushes, by which totals are divided.
@@ -216,7 +225,7 @@ pub(super) const FIGURES: [Figure; 17] = [
         turn.percentile_ms(99.9)
     }),
     figure("answers_per_s", "Answers", "a second", |turn| {
-        Some(turn.latencies.len() as f64 / turn.lasted.as_secs_f64())
+        Some(turn.answers_per_s())
     }),
     figure("unanswered", "Pushes without an answer, or with an error", "", |turn| {
         Some(turn.unanswered as f64)

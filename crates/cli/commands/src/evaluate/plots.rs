@@ -91,10 +91,7 @@ fn latency_by_rate(ramps: &[Ramp]) -> Chart {
     Chart {
         x: Axis::log(OFFERED_RATE, steps.map(|step| step.pushes_per_s.into())),
         y: Axis::log("99th percentile of the latency, in ms", latencies.chain(around_limit)),
-        mark: Some(Mark::AtY(
-            LATENCY_MAX_MS,
-            "above this line, a cluster has fallen behind",
-        )),
+        mark: Some(Mark::AtY(LATENCY_MAX_MS, "limit of the latency")),
         shapes: curves(ramps, |step| step.p99_ms),
     }
 }

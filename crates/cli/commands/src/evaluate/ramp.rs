@@ -9,14 +9,17 @@ use serde::Serialize;
 
 use super::scenario::Cluster;
 
-/// A cluster keeps up if it answers all pushes, and 99 % of them within this time, in milliseconds.
-pub(super) const LATENCY_MAX_MS: f64 = 100.0;
+/// A cluster keeps up if it answers all pushes, and 99 % of them within this time, in milliseconds. With less, a slow disk or a busy machine would end the search
+/// long before the cluster is saturated.
+pub(super) const LATENCY_MAX_MS: f64 = 250.0;
 /// The first rate, in pushes a second.
 const FIRST_RATE: u32 = 250;
 /// The search ends when the rate that failed is at most so many times the rate that did not.
 const PRECISION: f64 = 1.1;
 /// Processors count as fully used from this share of their time on.
 const BUSY: f64 = 0.85;
+/// Other programs count as a disturbance from this share of the processors' time on.
+const DISTURBING: f64 = 0.2;
 
 /// The measurements at one rate.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -41,6 +44,8 @@ pub(super) struct ProcessorUse {
     pub(super) load_generator: f64,
     pub(super) all_nodes: f64,
     pub(super) busiest_node: f64,
+    /// 0 if the system does not report it.
+    pub(super) other_programs: f64,
 }
 
 impl Step {
@@ -56,12 +61,15 @@ impl Step {
         let Some(used) = self.processors else {
             return Limit::Unknown;
         };
+        let available = used.available as f64;
         if used.load_generator >= BUSY && used.load_generator > used.busiest_node {
             Limit::LoadGenerator
-        } else if used.load_generator + used.all_nodes >= BUSY * used.available as f64 {
-            Limit::Processors
-        } else {
+        } else if used.load_generator + used.all_nodes + used.other_programs < BUSY * available {
             Limit::Cluster
+        } else if used.other_programs >= DISTURBING * available {
+            Limit::OtherPrograms
+        } else {
+            Limit::Processors
         }
     }
 }
@@ -73,6 +81,8 @@ pub(super) enum Limit {
     Cluster,
     /// The nodes and the load generator together used all processors.
     Processors,
+    /// All processors were busy, in good part with other programs.
+    OtherPrograms,
     /// The load generator was late, or needed a whole processor and more than any node.
     LoadGenerator,
     /// The cluster kept up with the highest rate whose items fit into the queues.
@@ -87,6 +97,7 @@ impl Limit {
         match self {
             Limit::Cluster => "cluster",
             Limit::Processors => "processors",
+            Limit::OtherPrograms => "other_programs",
             Limit::LoadGenerator => "load_generator",
             Limit::Bound => "bound",
             Limit::Unknown => "unknown",
@@ -236,15 +247,24 @@ mod tests {
                 load_generator,
                 all_nodes,
                 busiest_node,
+                other_programs: 0.0,
+            })
+        };
+        let disturbed = |available| {
+            used(available, 0.2, 0.6, 0.3).map(|used| ProcessorUse {
+                other_programs: 1.1,
+                ..used
             })
         };
         for (sent_late_ms, processors, limit) in [
+            (1.0, disturbed(2), Limit::OtherPrograms),
+            (1.0, disturbed(4), Limit::Cluster),
             (1.0, used(8, 0.5, 2.0, 1.0), Limit::Cluster),
             (1.0, used(8, 1.0, 3.0, 1.9), Limit::Cluster),
-            (80.0, used(8, 0.5, 2.0, 1.0), Limit::LoadGenerator),
+            (200.0, used(8, 0.5, 2.0, 1.0), Limit::LoadGenerator),
             (1.0, used(8, 1.0, 1.0, 0.6), Limit::LoadGenerator),
             (1.0, used(2, 0.4, 1.5, 0.7), Limit::Processors),
-            (80.0, None, Limit::LoadGenerator),
+            (200.0, None, Limit::LoadGenerator),
             (1.0, None, Limit::Unknown),
         ] {
             let found = ramp(|rate| Step {

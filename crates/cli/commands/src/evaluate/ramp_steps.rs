@@ -102,7 +102,7 @@ impl RampCluster {
         let took = started.elapsed();
         let times = before.zip(self.processor_times());
         let step = Step {
-            processors: times.and_then(|(before, after)| processor_use(&before, &after, took)),
+            processors: times.and_then(|(before, after)| after.since(&before, took)),
             ..step_of(&scenario, self.lasts, &pushes)
         };
         self.room = match step.unanswered {
@@ -112,43 +112,58 @@ impl RampCluster {
         (!signals.received()).then_some(step)
     }
 
-    /// Returns the processor time of this process, and then that of each node.
-    fn processor_times(&self) -> Option<Vec<Duration>> {
+    fn processor_times(&self) -> Option<ProcessorTimes> {
         let nodes = self.nodes.config().members().into_iter();
-        let processes = iter::once(Some(process::id())).chain(nodes.map(|id| self.nodes.process(id)));
-        processes.map(|process| os::usage(process?).processor).collect()
+        let nodes = nodes.map(|id| os::usage(self.nodes.process(id)?).processor);
+        Some(ProcessorTimes {
+            nodes: nodes.collect::<Option<_>>()?,
+            load_generator: os::usage(process::id()).processor?,
+            machine: os::processor_ticks(),
+        })
     }
 }
 
-/// Compares two results of [`RampCluster::processor_times`] that lie `took` apart.
-fn processor_use(before: &[Duration], after: &[Duration], took: Duration) -> Option<ProcessorUse> {
-    let times = after.iter().zip(before);
-    let mut used = times.map(|(after, before)| after.saturating_sub(*before).div_duration_f64(took));
-    Some(ProcessorUse {
-        available: thread::available_parallelism().ok()?.into(),
-        load_generator: used.next()?,
-        all_nodes: used.clone().sum(),
-        busiest_node: used.fold(0.0, f64::max),
-    })
+/// The processor time that was used so far.
+struct ProcessorTimes {
+    nodes: Vec<Duration>,
+    load_generator: Duration,
+    machine: Option<os::ProcessorTicks>,
+}
+
+impl ProcessorTimes {
+    /// Returns the use since `before`, which was `took` ago.
+    fn since(&self, before: &ProcessorTimes, took: Duration) -> Option<ProcessorUse> {
+        let busy = |(now, before): (&Duration, &Duration)| now.saturating_sub(*before).div_duration_f64(took);
+        let available: usize = thread::available_parallelism().ok()?.into();
+        let nodes = self.nodes.iter().zip(&before.nodes).map(busy);
+        let all_nodes: f64 = nodes.clone().sum();
+        let load_generator = busy((&self.load_generator, &before.load_generator));
+        let ticks = self.machine.zip(before.machine);
+        let machine = ticks.map_or(0.0, |(now, before)| now.busy_since(before) / 100.0 * available as f64);
+        Some(ProcessorUse {
+            available,
+            load_generator,
+            all_nodes,
+            busiest_node: nodes.fold(0.0, f64::max),
+            other_programs: (machine - all_nodes - load_generator).max(0.0),
+        })
+    }
 }
 
 /// Returns the figures of a step in which these pushes have ended.
 fn step_of(scenario: &Scenario, lasts: Duration, pushes: &[PushResult]) -> Step {
     let mut measured = Measurement::new(lasts, scenario.pushes_per_s);
-    let mut last_answer = lasts;
     for push in pushes.iter().filter(|push| push.is_success) {
         measured.add_answer(push.due, push.ended);
-        last_answer = last_answer.max(push.ended);
     }
     let mut late: Vec<Duration> = pushes.iter().map(|push| push.sent.saturating_sub(push.due)).collect();
     late.sort_unstable();
-    let answers = measured.latencies.len();
     Step {
         pushes_per_s: scenario.pushes_per_s,
-        answers_per_s: answers as f64 / last_answer.as_secs_f64(),
+        answers_per_s: measured.answers_per_s(),
         p50_ms: measured.percentile_ms(50.0),
         p99_ms: measured.percentile_ms(99.0),
-        unanswered: scenario.pushes(lasts) as u64 - answers,
+        unanswered: scenario.pushes(lasts) as u64 - measured.latencies.len(),
         sent_late_ms: late
             .get(late.len() * 99 / 100)
             .map_or(0.0, |late| late.as_secs_f64() * 1e3),

@@ -21,22 +21,23 @@ impl Ramp {
     /// Returns the result in a few words, with its limit.
     pub(super) fn summary(&self) -> String {
         let name = self.cluster.name();
+        let limit = match self.limit() {
+            Limit::Cluster => ", limited by the cluster",
+            Limit::Processors => ", limited by this machine's processors",
+            Limit::OtherPrograms => ", slowed by other programs",
+            Limit::LoadGenerator => ", limited by the load generator",
+            Limit::Bound => ", the highest rate that can be tried",
+            Limit::Unknown => "",
+        };
         let Some(highest) = self.highest() else {
-            return format!("{name}: too slow even at the lowest rate");
+            return format!("{name}: too slow even at the lowest rate{limit}");
         };
         // More digits would only be noise.
         let unit = 10_f64.powf(highest.answers_per_s.log10().floor() - 2.0);
-        let answers = format!(
-            "{} answers a second",
-            shown((highest.answers_per_s / unit).round() * unit)
-        );
-        match self.limit() {
-            Limit::Cluster => format!("{name}: {answers}, limited by the cluster"),
-            Limit::Processors => format!("{name}: {answers}, limited by the processors of this machine"),
-            Limit::LoadGenerator => format!("{name}: at least {answers}, limited by the load generator"),
-            Limit::Bound => format!("{name}: at least {answers}, the highest rate that can be tried"),
-            Limit::Unknown => format!("{name}: {answers}"),
-        }
+        let answers = shown((highest.answers_per_s / unit).round() * unit);
+        let is_lower_bound = matches!(self.limit(), Limit::OtherPrograms | Limit::LoadGenerator | Limit::Bound);
+        let at_least = if is_lower_bound { "at least " } else { "" };
+        format!("{name}: {at_least}{answers} answers a second{limit}")
     }
 
     /// Says what happened at the lowest rate that failed, and what follows from it.
@@ -45,7 +46,10 @@ impl Ramp {
             return "The cluster kept up with every rate. The items of a faster step would not fit into the queues."
                 .to_owned();
         };
-        let mut text = format!("At {} pushes a second, ", shown(failed.pushes_per_s.into()));
+        let mut text = format!(
+            "The cluster fell behind at {} pushes a second: ",
+            shown(failed.pushes_per_s.into())
+        );
         text += &match failed.p99_ms {
             Some(ms) if failed.unanswered == 0 => format!("the 99th percentile of the latency was {} ms. ", shown(ms)),
             _ => format!(
@@ -55,15 +59,16 @@ impl Ramp {
         };
         if let Some(used) = failed.processors {
             let share = |busy: f64| (busy / used.available as f64 * 100.0).round();
-            let (nodes, generator) = (share(used.all_nodes), share(used.load_generator));
+            let [nodes, generator, others] = [used.all_nodes, used.load_generator, used.other_programs].map(share);
             text += &format!(
-                "The nodes used {nodes} % of the machine's processor time, and the load generator {generator} %. "
+                "The nodes used {nodes} % of the machine's processor time, the load generator {generator} %, and other programs {others} %. "
             );
         }
         text + match self.limit() {
             Limit::Cluster => {
-                "The load generator was on time. So the nodes were the limit: their disk, the leader's threads, or other programs that slowed them."
+                "The load generator was on time, and processors were left. So the nodes were the limit: their disk, or the threads of the leader."
             }
+            Limit::OtherPrograms => "Repeat the evaluation on a quiet machine.",
             Limit::Processors => "Nodes on machines of their own may reach more.",
             Limit::LoadGenerator => "The load generator was late or fully busy, so the cluster itself may reach more.",
             Limit::Bound | Limit::Unknown => {
@@ -113,7 +118,7 @@ mod tests {
             (
                 vec![step(250, 300.0, 0.0)],
                 "too slow even at the lowest rate",
-                "At 250 pushes a second",
+                "at 250 pushes a second",
             ),
         ] {
             let ramp = ramp(steps);

@@ -208,7 +208,9 @@ impl Evaluation {
         page.paragraph(&format!("Command: {}", self.conditions.command));
         for results in &self.results {
             page.heading(results.environment, 14.0);
-            page.paragraph(&results.about[0]);
+            if !results.about[0].is_empty() {
+                page.paragraph(&format!("{}.", results.about[0]));
+            }
             let names = results.series.iter().map(|series| series.scenario.name.clone());
             page.row("", &names.collect::<Vec<_>>(), BOLD);
             for figure in results.figures() {
