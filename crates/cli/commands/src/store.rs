@@ -4,15 +4,14 @@ mod archive;
 mod backup;
 mod recover;
 mod restore;
+mod show;
 
 use std::path::PathBuf;
 
 use clap::Subcommand;
-use node::Replica;
-use node::joining::LoggedAddress;
-use raft_core::{MEMBERS_MAX, Machine as _, NodeId, Payload, Rules};
+use raft_core::{MEMBERS_MAX, NodeId};
 use server::config::{ClusterConfig, StorageKind};
-use server::store::{self, ReadError, StoredState};
+use server::store::{self, ReadError};
 
 use crate::cluster_file::{ClusterFile, DataFolder};
 use crate::exit::Exit;
@@ -20,12 +19,14 @@ use crate::out;
 
 const EXAMPLES: &str = "Examples:
   ftq store show --id 1 --entries 5
+  ftq store show --id 1 --committed --json
+                                       all committed entries, with outcomes
   ftq store backup --to monday
   ftq store restore --from monday
   ftq store recover --dry-run          if no leader can be elected any more
   ftq store convert --to log           then set storage = \"log\" in cluster.toml
 
-Stop the nodes first. Only `backup` also works with running nodes.";
+Stop the nodes first. Only `show` and `backup` also work with running nodes.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -36,20 +37,26 @@ pub(crate) struct Store {
 
 #[derive(Debug, Subcommand)]
 enum StoreCommand {
-    /// Prints the term, the vote, the snapshot and the last entries of the log
+    /// Prints the term, the vote, the snapshot and the entries of the log
+    ///
+    /// The nodes can run meanwhile. A committed entry has an outcome: `applied`, `refused`, or `duplicate` for a
+    /// write that a client has sent again. Only an applied one has changed the queues. A node stores how far its log
+    /// is committed up to a second late, and a node that was killed or cut off can know less than the others.
+    #[command(after_help = show::EXAMPLES)]
     Show {
         #[command(flatten)]
         selection: NodeSelection,
-        /// The number of entries to print
-        #[arg(long, value_name = "N", default_value_t = 20)]
-        entries: usize,
+        #[command(flatten)]
+        flags: show::Flags,
     },
     /// Reads everything and verifies every checksum. Exit code 1: something is damaged
+    #[command(after_help = "Example, when the nodes are stopped:\n  ftq store check")]
     Check {
         #[command(flatten)]
         selection: NodeSelection,
     },
     /// Moves the data to another kind of storage; then set `storage` in cluster.toml to match
+    #[command(after_help = "Example, when the nodes are stopped:\n  ftq store convert --to log")]
     Convert {
         #[command(flatten)]
         selection: NodeSelection,
@@ -61,6 +68,7 @@ enum StoreCommand {
     ///
     /// The nodes can run meanwhile. `ftq store show --data DIR` reads the copy. To go back to the copy,
     /// use `ftq store restore`. The command fails if it finds only nodes that were removed or still catch up.
+    #[command(after_help = "Example:\n  ftq store backup --to monday")]
     Backup {
         #[command(flatten)]
         selection: NodeSelection,
@@ -74,6 +82,7 @@ enum StoreCommand {
     /// moved to a folder `replaced-1` in the folder of each node. If the nodes run on several machines, put
     /// the copies of all nodes into one folder, and restore from it on every machine before you start any node.
     /// The restored cluster has the nodes of cluster.toml as its members.
+    #[command(after_help = restore::EXAMPLES)]
     Restore {
         #[command(flatten)]
         config: ClusterFile,
@@ -122,9 +131,16 @@ impl NodeSelection {
             Some(id) => vec![config.node(id).map_err(|error| error.to_string())?.id],
             None => here,
         };
+        if config.storage == StorageKind::Memory && !store::Store::of(&config).has_any_data() {
+            return Err(format!(
+                "nodes with storage = \"memory\" have no files. Set storage = \"sqlite\" in {}, and start the nodes again: they start \
+                 empty. Until then, debug/node-N.log has the events of each node",
+                self.config.file.display()
+            ));
+        }
         if nodes.is_empty() {
             return Err(format!(
-                "no node of {} has data on this machine",
+                "no node of {} has data on this machine. Start one with `ftq cluster` or `ftq node`, or name its folder with --data",
                 self.config.file.display()
             ));
         }
@@ -138,11 +154,9 @@ impl NodeSelection {
 /// A node runs or has no data, or the system refuses.
 pub(crate) fn store(args: &Store) -> Result<Exit, String> {
     match &args.what {
-        StoreCommand::Show { selection, entries } => {
+        StoreCommand::Show { selection, flags } => {
             let (config, nodes) = selection.nodes()?;
-            for node in nodes {
-                out::print(&text_of(&store::Store::of(&config).read(node)?, *entries))?;
-            }
+            show::show(&config, &nodes, flags)?;
         }
         StoreCommand::Check { selection } => {
             let (config, nodes) = selection.nodes()?;
@@ -193,50 +207,4 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
         StoreCommand::Recover(args) => return recover::recover(args),
     }
     Ok(Exit::Clean)
-}
-
-/// Returns the data of a node as text, with the last entries of its log.
-fn text_of(state: &StoredState, entries: usize) -> String {
-    let voted = match state.hard_state.voted_for {
-        None => "no vote".to_owned(),
-        Some(NodeId::NOBODY) => "no vote until it has caught up".to_owned(),
-        Some(node) => format!("voted for {node}"),
-    };
-    let mut text = format!(
-        "{}: {}, {voted}; storage = \"{}\"\n",
-        state.node, state.hard_state.term, state.storage
-    );
-    if let Some((index, configuration)) = state.configuration() {
-        text += &format!("  members since entry {}: {configuration}\n", index.0);
-        for node in configuration
-            .members
-            .iter()
-            .filter_map(|member| LoggedAddress::decode(&member.address)?.of(member.id))
-        {
-            text += &format!("    {} at {}\n", node.id, node.address());
-        }
-    }
-    if let Some(snapshot) = &state.snapshot {
-        let replica = Replica::new(&Rules::default()).restored(snapshot.contents().map_or(&[], |(_, queues)| queues));
-        let queues = replica.map_or(0, |replica| replica.queues().queues().count());
-        text += &format!(
-            "  a snapshot replaces the entries up to {} of {}: {}\n",
-            snapshot.last_included_index.0,
-            snapshot.last_included_term,
-            out::counted(queues as u64, "queue")
-        );
-    }
-    let skipped = state.log.len().saturating_sub(entries);
-    if skipped > 0 {
-        text += &format!("  … {} earlier\n", out::counted(skipped as u64, "entry"));
-    }
-    for (index, entry) in state.entries().skip(skipped) {
-        let what = match &entry.payload {
-            Payload::Configuration(configuration) => format!("members: {configuration}"),
-            Payload::NoOp => "no-op: a leader starts its term".to_owned(),
-            Payload::Command(command) => command.to_string(),
-        };
-        text += &format!("  {:>6}  {}  {what}\n", index.0, entry.term);
-    }
-    text
 }

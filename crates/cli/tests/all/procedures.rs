@@ -385,8 +385,9 @@ fn a_backup_becomes_a_separate_cluster() {
                 manual("ftq store restore --config trial/cluster.toml --from monday"),
             )
             .code_and_text();
-        // The second restore discards what the trial has done, and rightly warns of that.
-        assert_eq!((code, printed.contains("ftq:")), (0, has_run), "{printed}");
+        // The second restore says where the data of the trial is now. Its backup is as right as the first one.
+        assert!(code == 0 && !printed.contains("ftq:"), "{printed}");
+        assert_eq!(printed.contains("The replaced data is in"), has_run, "{printed}");
         let mut trial = site
             .command("one", &format!("{} --port 0", manual("ftq cluster --dir trial")))
             .start();

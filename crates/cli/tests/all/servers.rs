@@ -493,8 +493,9 @@ fn store_shows_copies_converts_and_checks_the_data() {
     assert_eq!(client.submit(push(42), PATIENCE).result, Ok(Answer::Pushed));
     servers.wait_for_all();
     let (code, printed) = servers.store(&["show", "--id", "1"]);
+    assert!(code == 0 && printed.contains("push 1 42"), "{printed}");
+    let (code, printed) = servers.store(&["check"]);
     assert!(code == 2 && printed.contains("Node 1 already runs"), "{printed}");
-    assert_eq!(servers.store(&["check"]).0, 2);
     let copies = servers.folder.path().join("copies");
     let (code, printed) = servers.store(&["backup", "--to", copies.to_str().unwrap()]);
     assert!(code == 0 && copies.join("node-3/node.db").exists(), "{printed}");

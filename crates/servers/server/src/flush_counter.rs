@@ -5,6 +5,8 @@
 //!
 //! The file has two places for the number, in different blocks of the disk. The node writes to one until it flushes the file, and then to the other.
 //! So a power failure damages at most one of them.
+//!
+//! A third block has a note of the storage, which is never flushed.
 
 use node::disk::{DiskError, MemoryLog, RawFile, refused};
 
@@ -14,6 +16,8 @@ const SLOT_BYTES: usize = 12;
 const SECOND_AT: u64 = 4096;
 /// The length of the file after the first flush, in bytes.
 const FILE_BYTES: u64 = 2 * SECOND_AT;
+/// The position of the note, in bytes.
+const NOTE_AT: u64 = FILE_BYTES;
 /// The file is flushed after this many flushes of the storage.
 const FLUSHES_UNSURE_MAX: u64 = 256;
 
@@ -50,7 +54,7 @@ impl FlushCounter {
     }
 
     /// Returns the number in the contents of such a file, unless it is new or damaged.
-    pub(crate) fn number_in(contents: Vec<u8>) -> Option<u64> {
+    pub(crate) fn last_in(contents: Vec<u8>) -> Option<u64> {
         FlushCounter::new(Box::new(MemoryLog::from(contents))).read().ok()?
     }
 
@@ -65,9 +69,8 @@ impl FlushCounter {
                 .map_err(refused("read the number of the last flush"))
                 .map_err(CounterError::Disk)?;
             has_any |= slot.iter().any(|byte| *byte != 0);
-            let (number, checksum) = slot.split_at(8);
-            if read == SLOT_BYTES as f64 && crc32fast::hash(number).to_le_bytes() == *checksum {
-                numbers.extend(number.try_into().map(|number| (u64::from_le_bytes(number), at)));
+            if read == SLOT_BYTES as f64 {
+                numbers.extend(number_in(slot).map(|number| (number, at)));
             }
         }
         let last = numbers.into_iter().max();
@@ -104,14 +107,24 @@ impl FlushCounter {
         self.put(flush)
     }
 
+    /// Stores a number that a crash or a full disk may lose.
+    pub(crate) fn write_note(&mut self, note: u64) {
+        // A torn note has a wrong checksum, and the next flush finds a broken disk.
+        let _ = self.file.write_at(NOTE_AT, &slot_of(note));
+    }
+
+    /// Returns the last note, if it is intact.
+    pub(crate) fn read_note(&mut self) -> Option<u64> {
+        let mut slot = [0; SLOT_BYTES];
+        self.file.read_at(NOTE_AT, &mut slot).ok()?;
+        number_in(slot)
+    }
+
     fn put(&mut self, flush: u64) -> Result<(), DiskError> {
         const WHAT: &str = "write the number of the last flush";
         self.check_untouched()?;
-        let (at, mut slot) = (self.at, [0; SLOT_BYTES]);
-        slot[..8].copy_from_slice(&flush.to_le_bytes());
-        let checksum = crc32fast::hash(&slot[..8]);
-        slot[8..].copy_from_slice(&checksum.to_le_bytes());
-        let written = self.file.write_at(self.at, &slot).map_err(refused(WHAT))?;
+        let (at, slot) = (self.at, slot_of(flush));
+        let written = self.file.write_at(at, &slot).map_err(refused(WHAT))?;
         if written != SLOT_BYTES as f64 {
             return Err(DiskError::Implausible {
                 what: WHAT,
@@ -144,6 +157,19 @@ impl FlushCounter {
             why: "the files of the node were overwritten while it was running".to_owned(),
         })
     }
+}
+
+fn slot_of(number: u64) -> [u8; SLOT_BYTES] {
+    let mut slot = [0; SLOT_BYTES];
+    slot[..8].copy_from_slice(&number.to_le_bytes());
+    slot[8..].copy_from_slice(&crc32fast::hash(&number.to_le_bytes()).to_le_bytes());
+    slot
+}
+
+/// Returns the number in a place, if its checksum is right.
+fn number_in(slot: [u8; SLOT_BYTES]) -> Option<u64> {
+    let number = u64::from_le_bytes(*slot.first_chunk()?);
+    (slot_of(number) == slot).then_some(number)
 }
 
 #[cfg(test)]

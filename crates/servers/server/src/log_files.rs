@@ -1,7 +1,7 @@
 //! The storage in two log files, with a third file that says how much of them was flushed.
 //!
 //! A log file that has lost its end looks like one whose last write was interrupted. The third file tells the two apart. It has a
-//! [`FlushCounter`], and data of earlier versions lacks it.
+//! [`FlushCounter`], and data of earlier versions lacks it. Its note says how far the node has applied the log.
 
 use node::Epoch;
 use node::OpenDisk;
@@ -9,7 +9,7 @@ use node::disk::{Disk, DiskError, MemoryLog, RawFile, refused};
 use node::protocol::Remedy;
 use node::storage::{Storage, StorageReadError};
 use node::wal::{self, HEADER_BYTES, Identity};
-use raft_core::NodeId;
+use raft_core::{LogIndex, NodeId};
 
 use crate::flush_counter::{CounterError, FlushCounter};
 
@@ -108,6 +108,13 @@ pub(crate) fn owner_of(files: &[Vec<u8>; 2]) -> Option<Identity> {
     identities.max_by_key(|identity| identity.member_set.0)
 }
 
+/// Returns how far the node has applied its log, if these contents of [`FLUSHED_FILE`] say that.
+pub(crate) fn last_applied(flushed: Vec<u8>) -> Option<LogIndex> {
+    FlushCounter::new(Box::new(MemoryLog::from(flushed)))
+        .read_note()
+        .map(LogIndex)
+}
+
 fn damaged(why: String) -> StorageReadError {
     StorageReadError::Refused(why, Remedy::Wipe)
 }
@@ -194,5 +201,12 @@ impl Storage for LogFiles {
 
     fn out_of_space(&self) -> Option<&str> {
         self.disk.out_of_space().or(self.out_of_space.as_deref())
+    }
+
+    fn applied(&mut self, last: LogIndex) {
+        // Without space, the files may still have entries that the applied ones have replaced.
+        if self.out_of_space().is_none() {
+            self.counter.write_note(last.0);
+        }
     }
 }

@@ -9,6 +9,7 @@ mod checkpoints;
 mod copies;
 mod log_frames;
 mod tables;
+mod visitor;
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -27,6 +28,7 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi};
 use self::checkpoints::Checkpoints;
 pub(crate) use self::copies::{copy, read_copy};
 use self::tables::{Change, Tables};
+pub(crate) use self::visitor::{last_applied, read_shared};
 use crate::flush_counter::{CounterError, FlushCounter};
 
 /// The name of the database in the folder of a node.
@@ -36,6 +38,8 @@ pub const PROMISED_FILE: &str = "promised";
 
 /// The time that a write waits for another program that writes to the database. After that, the node continues and retries the flush later.
 const BUSY: Duration = Duration::from_millis(20);
+/// The time that opening waits for another program. The first one to open a database locks it while it reads the write-ahead log.
+const OPEN_MAX: Duration = Duration::from_secs(5);
 
 /// The length of a write-ahead log that counts as too long, in bytes. The log starts again after a few thousand pages, unless another
 /// program still reads it or a transaction is larger.
@@ -157,14 +161,11 @@ impl SqliteStorage {
         let is_new = promised.is_none();
         let promised = promised.unwrap_or_default();
         if tables.flushes() < promised {
-            return Err(SqliteError::Damaged(format!(
-                "flush {promised} was acknowledged, but {} ends with flush {}",
-                self.location.path.display(),
-                tables.flushes()
-            )));
+            return Err(SqliteError::lost_flush(promised, &self.location, tables.flushes()));
         }
         let files = [tables.read_all(&connection)?, Vec::new()];
         Tables::check_structure(&mut connection)?;
+        connection.busy_timeout(BUSY)?;
         self.database = Some(Database {
             checkpoints: Checkpoints::default(),
             connection,
@@ -210,7 +211,8 @@ impl SqliteStorage {
     fn end_exclusion(&mut self) -> Result<(), DiskError> {
         if let Some(closed) = self.database.take_if(|database| database.is_exclusive) {
             drop(closed.connection);
-            let (connection, is_exclusive) = connect_node(&self.location).map_err(|error| DiskError::Refused {
+            let opened = connect_node(&self.location).and_then(|opened| opened.0.busy_timeout(BUSY).map(|()| opened));
+            let (connection, is_exclusive) = opened.map_err(|error| DiskError::Refused {
                 what: "open the database again",
                 why: error.to_string(),
             })?;
@@ -335,6 +337,7 @@ fn connect_node(location: &DatabaseLocation) -> Result<(Connection, bool), rusql
     let open = |is_exclusive: bool| -> Result<(Connection, bool), rusqlite::Error> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE;
         let connection = connect(location, flags)?;
+        connection.busy_timeout(OPEN_MAX)?;
         if is_exclusive {
             connection.pragma_update(None, "locking_mode", "EXCLUSIVE")?;
         }
@@ -484,6 +487,14 @@ fn is_cut(error: &rusqlite::Error) -> bool {
 }
 
 impl SqliteError {
+    /// Returns the error of a database whose `last` flush is earlier than the `promised` one.
+    fn lost_flush(promised: u64, location: &DatabaseLocation, last: u64) -> SqliteError {
+        let path = location.path.display();
+        SqliteError::Damaged(format!(
+            "flush {promised} was acknowledged, but {path} ends with flush {last}"
+        ))
+    }
+
     /// Converts the error of a read from this database.
     fn of_read(self, path: &Path) -> StorageReadError {
         match self {

@@ -5,7 +5,10 @@
 mod backup;
 mod convert;
 mod damage;
+mod inspect;
 mod members;
+mod outcomes;
+mod record;
 mod recover;
 mod restore;
 mod running;
@@ -28,11 +31,12 @@ use crate::log_files::owner_of;
 use crate::sqlite;
 
 pub(crate) use damage::Damage;
+pub use outcomes::Outcome;
 pub use recover::{Condition, Finding, RecoveryPlan, Source, Summary, Survey};
 pub use restore::Restored;
 pub use running::Present;
 
-/// The data of a cluster's nodes on this machine. The nodes must not run, except during [`Store::backup`].
+/// The data of a cluster's nodes on this machine. The nodes must not run, except during [`Store::backup`] and [`Store::inspect`].
 #[derive(Clone, Copy)]
 pub struct Store<'a> {
     /// The file system.
@@ -58,6 +62,8 @@ pub struct StoredState {
     pub snapshot: Option<Snapshot>,
     /// The entries after the snapshot.
     pub log: Vec<Entry<Command>>,
+    /// The last entry that is known to be committed. Only [`Store::inspect`] looks further than the snapshot.
+    pub committed: LogIndex,
     /// Whether the data is empty, or a marker in it confirms a flush.
     is_confirmed: bool,
 }
@@ -91,7 +97,7 @@ impl StoredState {
     }
 
     /// Returns the term and index of the last entry.
-    fn last_entry(&self) -> (Term, LogIndex) {
+    pub fn last_entry(&self) -> (Term, LogIndex) {
         self.as_copy().last_entry()
     }
 
@@ -106,6 +112,14 @@ impl StoredState {
             identity: Some(self.identity),
             epoch: (index > LogIndex::ZERO).then_some(term.epoch()),
             name: history::settled_in(self.snapshot.as_ref(), &self.log).map(|id| id.nonce),
+        }
+    }
+
+    /// Returns the history in the form in which running nodes name theirs.
+    fn named_history(&self) -> history::History {
+        history::History {
+            epoch: self.last_entry().0.epoch(),
+            name: history::settled_in(self.snapshot.as_ref(), &self.log).map(|name| name.to_string()),
         }
     }
 
@@ -233,6 +247,13 @@ impl<'a> Store<'a> {
         Identity::new(node, &self.config.members(), Epoch::default())
     }
 
+    /// Reports whether a folder has a backup.
+    fn is_copy(self, folder: &Path) -> bool {
+        let has = |name: &str| self.files.exists(&folder.join(name));
+        // Earlier versions did not mark their copies.
+        has(COPY) || !(has(LOCK) || has(sqlite::PROMISED_FILE))
+    }
+
     fn read_from(
         self,
         folder: &Path,
@@ -241,9 +262,7 @@ impl<'a> Store<'a> {
         owner: Owner,
     ) -> Result<StoredState, ReadError> {
         let unavailable = |why: String| ReadError::Unavailable(format!("{node}: {why}"));
-        let has = |name: &str| self.files.exists(&folder.join(name));
-        // Earlier versions did not mark their copies.
-        let is_copy = has(COPY) || !(has(LOCK) || has(sqlite::PROMISED_FILE));
+        let is_copy = self.is_copy(folder);
         let read = match storage {
             StorageKind::Log => {
                 let flushed = self.files.read_flushed(folder).map_err(unavailable)?;
@@ -300,6 +319,10 @@ impl<'a> Store<'a> {
             identity,
             storage,
             hard_state: found.hard_state,
+            committed: found
+                .snapshot
+                .as_ref()
+                .map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index),
             snapshot: found.snapshot,
             log: found.log,
             is_confirmed: found.confirmed_bytes > 0 || first.len() + second.len() == 0,
@@ -312,6 +335,14 @@ impl<'a> Store<'a> {
         let filled = self.files.make_private(folder).and_then(|()| fill());
         // The reason is more important than a failure to remove the folder.
         filled.inspect_err(|_| drop(self.files.remove(folder)))
+    }
+
+    /// Writes a new file, and flushes it.
+    fn write_file(self, file: &Path, bytes: &[u8]) -> Result<(), String> {
+        match self.files.create(file)?.write_at(0, bytes) {
+            Ok(written) if written as usize == bytes.len() => self.files.flush(file),
+            _ => Err(format!("{} cannot be written: its disk may be full", file.display())),
+        }
     }
 
     /// Writes the data of a node to an empty folder, and checks that the new files contain all of it.
@@ -336,6 +367,9 @@ impl<'a> Store<'a> {
         if !flushed {
             let why = storage.out_of_space().unwrap_or_default();
             return Err(format!("there is no space for the new files: {why}"));
+        }
+        if state.committed > state.snapshot_index() {
+            storage.applied(state.committed);
         }
         drop(storage);
         let found = self.read_from(folder, to, state.node, Owner::ThisCluster)?;

@@ -1,6 +1,7 @@
 //! `ftq store backup`: copies the data of nodes, and says which copies are not current.
 
 use std::path::Path;
+use std::time::Instant;
 
 use raft_core::NodeId;
 use server::config::ClusterConfig;
@@ -19,6 +20,13 @@ pub(super) fn backup(config: &ClusterConfig, nodes: &[NodeId], to: &Path) -> Res
         .transpose()?;
     let (store, to) = (Store::of(config), packed.as_ref().map_or(to, |folder| folder.path()));
     let present = store.present()?;
+    if present.has_leader {
+        // The copies should know that the last answered operations are committed. The copy itself reports an error.
+        let deadline = Instant::now() + Store::COMMIT_LAG;
+        nodes
+            .iter()
+            .for_each(|node| drop(store.inspect_settled(*node, deadline)));
+    }
     // One damaged node must not prevent the copies of the others.
     let mut failures = Vec::new();
     for &node in nodes {

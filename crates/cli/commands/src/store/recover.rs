@@ -114,7 +114,7 @@ fn check(
     let absent = config.nodes.iter().find(|node| !config.folder_of(node.id).exists());
     if let Some(absent) = absent.filter(|_| source == Source::Nodes && config.has_several_hosts()) {
         return Err(format!(
-            "{} runs on {}, and has no folder here. Put every node-N that is left into one folder DIR, copy it to each machine, and run \
+            "cluster.toml places {} on {}, and it has no folder here. Put every node-N that is left into one folder DIR, copy it to each machine, and run \
              `ftq store recover --from DIR --id N` there. If a machine is gone for good, change the nodes in cluster.toml first",
             absent.id, absent.host
         ));

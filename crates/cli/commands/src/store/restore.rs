@@ -9,12 +9,20 @@ use server::store::{Restored, Store};
 use super::archive;
 use crate::out;
 
-/// Returns the nodes whose data is replaced: all, or one if no other has data on this machine or it joins a named epoch.
+pub(super) const EXAMPLES: &str = "Examples:
+  ftq store restore --from monday                when all nodes are stopped
+  ftq store restore --from monday --data drill   tries the backup in a spare
+                                                 folder, while the nodes run";
+
+/// Returns the nodes whose data is replaced: all, or one if no other has data on this machine, it joins a named epoch, or a drill is repeated.
 pub(super) fn targets(config: &ClusterConfig, id: Option<u8>, epoch: Option<u64>) -> Result<Vec<NodeId>, String> {
     let nodes = config.members();
     let Some(id) = id else { return Ok(nodes) };
     let id = config.member(NodeId(id)).map_err(|error| error.to_string())?.id;
-    let is_here = |node: &&NodeId| **node != id && epoch.is_none() && config.folder_of(**node).exists();
+    if epoch.is_some() || Store::of(config).began_with(id) {
+        return Ok(vec![id]);
+    }
+    let is_here = |node: &&NodeId| **node != id && config.folder_of(**node).exists();
     match nodes.iter().find(is_here) {
         Some(other) => Err(format!(
             "{other} has data on this machine, too. A single node must not go back in time: omit --id to include all nodes"

@@ -104,7 +104,7 @@ impl DataWatch {
         let Ok(contents) = fs::read(&counter) else {
             return Ok(());
         };
-        let flushes = FlushCounter::number_in(contents);
+        let flushes = FlushCounter::last_in(contents);
         if flushes < std::mem::replace(&mut self.flushes, flushes) {
             return Err(overwritten(&counter));
         }

@@ -1,14 +1,12 @@
 //! Copies the database of a node, and reads such a copy.
 
-use std::time::Duration;
-
 use node::disk::MemoryLog;
 use node::storage::StorageReadError;
 use rusqlite::OpenFlags;
 use rusqlite::config::DbConfig;
 
 use super::tables::{PAGE_BYTES, Tables};
-use super::{DatabaseLocation, PROMISED_FILE, SqliteError, connect, is_cut, is_damage, log_frames};
+use super::{DatabaseLocation, OPEN_MAX, PROMISED_FILE, SqliteError, connect, is_cut, is_damage, log_frames};
 use crate::flush_counter::FlushCounter;
 
 /// Copies a database, also while its node writes to it. The caller must flush the copy.
@@ -46,10 +44,9 @@ pub(crate) fn copy(
     let proven = log_frames::last_proven_flush(&mut MemoryLog::from(log)).map_err(|error| error.to_string())?;
     let copied = write_copy(from, to, has_log).map_err(failed)?;
     match promised.map(|promised| promised.max(proven)) {
-        Some(promised) if copied < promised => Err(with_advice(format!(
-            "flush {promised} was acknowledged, but {} ends with flush {copied}",
-            from.path.display()
-        ))),
+        Some(promised) if copied < promised => {
+            Err(with_advice(failed(SqliteError::lost_flush(promised, from, copied))))
+        }
         _ => Ok(()),
     }
 }
@@ -59,8 +56,7 @@ fn write_copy(from: &DatabaseLocation, to: &DatabaseLocation, has_log: bool) -> 
     let connection = connect(from, OpenFlags::SQLITE_OPEN_READ_WRITE)?;
     // A damaged log must stay, as the proof that flushes are missing. The empty one that this connection creates must not.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, has_log)?;
-    // A node that starts locks its database for a moment.
-    connection.busy_timeout(Duration::from_secs(5))?;
+    connection.busy_timeout(OPEN_MAX)?;
     connection.execute("VACUUM INTO ?1", [to.name_for_sqlite().display().to_string()])?;
     let copy = connect(to, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
     if !Tables::exist(&copy)? {

@@ -2,17 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use node::history::{self, History};
-use node::wal::HEADER_BYTES;
 use raft_core::NodeId;
 
-use super::{Owner, Present, ReadError, Store, StoredState};
+use super::{Owner, Present, Store, StoredState};
 use crate::config::StorageKind;
 use crate::files::{ADDRESSES, COPY, LOG_FILES};
 use crate::sqlite;
-
-/// How often the log files of a running node are read before the copy fails.
-const READS_MAX: usize = 50;
 
 impl Store<'_> {
     /// Copies the data of a node to the new folder `node-N` in `to`. Returns the path of the copied file.
@@ -84,12 +79,7 @@ impl Store<'_> {
     }
 
     fn why_outdated(self, copy: &StoredState, latest: &StoredState, present: &Present) -> Option<String> {
-        let (term, last) = copy.last_entry();
-        let name = history::settled_in(copy.snapshot.as_ref(), &copy.log).map(|name| name.to_string());
-        let own = History {
-            epoch: term.epoch(),
-            name,
-        };
+        let ((_, last), own) = (copy.last_entry(), copy.named_history());
         let why = match (self.doubt(copy, latest), &present.log) {
             (Some(doubt), _) => format!("its folder was {doubt}"),
             (None, Some((history, _))) if !history.matches(&own) => "the cluster runs in another history".to_owned(),
@@ -111,14 +101,11 @@ impl Store<'_> {
 
     /// Copies where the data has served. Without that, a folder that a move has left behind would count as complete.
     fn copy_addresses(self, from: &Path, to: &Path) -> Result<(), String> {
-        let (addresses, copy) = (self.files.read_or_empty(&from.join(ADDRESSES))?, to.join(ADDRESSES));
+        let addresses = self.files.read_or_empty(&from.join(ADDRESSES))?;
         if addresses.is_empty() {
             return Ok(());
         }
-        match self.files.create(&copy)?.write_at(0, &addresses) {
-            Ok(bytes) if bytes as usize == addresses.len() => self.files.flush(&copy),
-            _ => Err(format!("{} cannot be written", copy.display())),
-        }
+        self.write_file(&to.join(ADDRESSES), &addresses)
     }
 
     fn copy_database(self, from: &Path, to: &Path, node: NodeId) -> Result<(), String> {
@@ -142,28 +129,8 @@ impl Store<'_> {
         if lock.is_err() || self.files.exists(&from.join(COPY)) {
             self.files.create(&to.join(COPY))?;
         }
-        let mut read = self.read_growing_log(from, node);
-        for _ in 1..if lock.is_err() { READS_MAX } else { 1 } {
-            read = read.or_else(|_| self.read_growing_log(from, node));
-        }
-        self.write_and_read_back(to, &read?, StorageKind::Log)
-    }
-
-    /// Reads log files to which their node may append. Fails if the node has changed from one file to the other meanwhile.
-    fn read_growing_log(self, folder: &Path, node: NodeId) -> Result<StoredState, String> {
-        // A running node only adds flushes, so their end is read before the files.
-        let flushed = self.files.read_flushed(folder)?;
-        let (files, later) = (self.files.read_logs(folder)?, self.files.read_logs(folder)?);
-        let has_only_grown = |(file, later): (&Vec<u8>, &Vec<u8>)| {
-            later.starts_with(file) && file.get(..HEADER_BYTES) == later.get(..HEADER_BYTES)
-        };
-        if !files.iter().zip(&later).all(has_only_grown) {
-            return Err(format!(
-                "{node} takes snapshots too often to be copied: stop it, or raise compact_after"
-            ));
-        }
-        let checked = flushed.and_then(|flushed| flushed.check(&files));
-        checked.map_err(|error| ReadError::of(node, error))?;
-        Ok(self.state_in(&files, StorageKind::Log, node, Owner::ThisCluster)?)
+        let read = || self.read_growing_log(from, node, Owner::ThisCluster);
+        let state = self.with_commits(from, StorageKind::Log, node, read)?;
+        self.write_and_read_back(to, &state, StorageKind::Log)
     }
 }

@@ -21,14 +21,15 @@ impl Store<'_> {
         if !self.files.exists(&folder) {
             return Ok(false);
         }
-        let _lock = self.files.lock(&folder, node)?;
+        let lock = self.files.lock(&folder, node);
+        let _lock = lock.map_err(|why| format!("{why}. Stop the node first"))?;
         self.files.check_restored(&folder, node)?;
         let kinds = self.files.kinds_in(&folder);
         let Some(from) = kinds.iter().copied().find(|kind| *kind != to) else {
             return Ok(false);
         };
         let read = |kind| self.read_from(&folder, kind, node, Owner::ThisCluster);
-        let old = read(from);
+        let old = self.with_commits(&folder, from, node, || read(from));
         // If both kinds exist, an earlier conversion ended while it deleted one of them. What is left of that one must not replace the other.
         let found = kinds.contains(&to).then(|| read(to));
         let is_converted = match (&old, &found) {

@@ -92,6 +92,11 @@ impl Store<'_> {
         all.filter(|(_, folder)| self.files.exists(folder)).collect()
     }
 
+    /// Reports whether any node has data here.
+    pub fn has_any_data(self) -> bool {
+        self.nodes().into_iter().any(|node| self.has_data(node))
+    }
+
     fn has_data(self, node: NodeId) -> bool {
         !self.files.kinds_in(&self.config.folder_of(node)).is_empty()
     }

@@ -134,7 +134,8 @@ impl Store<'_> {
         })
     }
 
-    /// Checks that the plan from other copies may replace the data of these nodes. Returns those whose data belongs to another history.
+    /// Checks that the plan from other copies may replace the data of these nodes. Returns those whose data belongs to another history,
+    /// unless a drill is repeated.
     ///
     /// # Errors
     /// A node runs, or has a later log than the plan.
@@ -154,6 +155,9 @@ impl Store<'_> {
                     folder.display()
                 ));
             }
+        }
+        if self.is_repeated(&plan.state) {
+            strangers.clear();
         }
         Ok(strangers)
     }
@@ -286,6 +290,7 @@ impl Store<'_> {
             },
             snapshot: log.snapshot.map(Rc::unwrap_or_clone),
             log: log.entries,
+            committed: LogIndex::ZERO,
             is_confirmed: true,
         };
         let plan = match strangers_in(&all, &state) {

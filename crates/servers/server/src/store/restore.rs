@@ -39,7 +39,7 @@ pub struct Restored {
     pub left_out: Vec<Member>,
     /// The same for former founders whose addresses are unknown.
     pub dropped: Vec<NodeId>,
-    /// Whether the replaced data has another history than the copies.
+    /// Whether the replaced data has another history than the copies, unless a drill is repeated.
     pub was_other_history: bool,
     /// The folders that now have the replaced data.
     pub replaced: Vec<PathBuf>,
@@ -49,7 +49,7 @@ impl Store<'_> {
     /// Replaces the data of these nodes by what [`Store::backup`] copied to the folder `from`. The copies can be of other members.
     ///
     /// 1. Reads all copies, and takes the one with the latest log. If a majority of the nodes was copied, it has everything that was acknowledged before.
-    /// 2. Writes the new data of all nodes to new folders. Until then, an error changes nothing.
+    /// 2. Records the restore, and writes the new data of all nodes to new folders. Until then, an error changes no data.
     /// 3. Marks the folders of the nodes. A marked node refuses to start, so that an interrupted restore is repeated.
     /// 4. Moves the old data of each node and each former member to a new folder `replaced-1`, and the new data to its place.
     /// 5. Removes the marks.
@@ -100,6 +100,11 @@ impl Store<'_> {
         copies: &[NodeId],
         epoch: Option<u64>,
     ) -> Result<Restored, String> {
+        let (record, is_repeated) = (self.record(), self.is_repeated(&state));
+        // The locks create the folders of the nodes. If the restore fails after that, the next one must still know a spare folder.
+        if record.is_spare {
+            self.write_record(&record)?;
+        }
         let with_folder = |node: &NodeId| (*node, self.config.folder_of(*node));
         let folders: Vec<_> = nodes.iter().map(with_folder).collect();
         let (mut former, with_data) = (self.node_folders_in(&self.config.folder), self.former_members());
@@ -124,9 +129,10 @@ impl Store<'_> {
         let mut restored = Restored {
             dropped: self.summary(&state).members.ids().filter(is_dropped).collect(),
             replaced: Vec::new(),
-            was_other_history: folders
-                .first()
-                .is_some_and(|(node, folder)| self.has_run_in_other_history(folder, *node, &state)),
+            was_other_history: !is_repeated
+                && folders
+                    .first()
+                    .is_some_and(|(node, folder)| self.has_run_in_other_history(folder, *node, &state)),
             copy_of: state.node,
             last_index: state.last_entry().1,
             copies: copies
@@ -137,6 +143,7 @@ impl Store<'_> {
             epoch: choose_epoch(epoch, &state, &terms)?,
             left_out,
         };
+        self.write_record(&record.after(&state, nodes, restored.epoch))?;
         state.hard_state = restored::begin(restored.epoch, state.snapshot.as_mut(), &mut state.log);
         for (node, folder) in &folders {
             state.node = *node;
@@ -237,7 +244,7 @@ impl Store<'_> {
         }
         let none = || {
             format!(
-                "{} has no copy of a node: name the folder that contains node-1 and the others",
+                "{} has no copy of a node: name the folder that contains node-1 and the others. `ftq store backup --to DIR` writes one",
                 from.display()
             )
         };

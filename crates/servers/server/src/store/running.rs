@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use node::guards;
+use node::guards::{self, Running};
 use node::history::History;
 use raft_core::NodeId;
 use tokio::net::TcpStream;
@@ -29,6 +29,8 @@ const STRANGER_MAX: Duration = Duration::from_secs(2);
 /// What the running cluster says before a backup.
 #[derive(Debug, Default)]
 pub struct Present {
+    /// Whether a leader has answered.
+    pub has_leader: bool,
     /// The members that the leader names, or else those of `members.json`. Empty if neither names any.
     pub(super) members: Vec<NodeId>,
     /// The history of the node that knows most, and the entry that a current copy of it must have.
@@ -55,6 +57,7 @@ impl Store<'_> {
             .filter(Roster::has_entries)
             .max_by_key(|roster| roster.last_index);
         Ok(Present {
+            has_leader: leader.is_some(),
             members: members.iter().map(|member| member.id).collect(),
             log: leader
                 .or(longest)
@@ -80,16 +83,51 @@ impl Store<'_> {
         known.sort_by_key(|node| (node.id, node.address()));
         known.dedup_by_key(|node| (node.id, node.address()));
         let running = system::block_on(admin::running(&self.book(), &known, ASK_MAX))?;
-        let runs_elsewhere =
-            |id: &NodeId| running.iter().any(|it| it.node.id == *id) && !self.files.exists(&self.config.folder_of(*id));
-        let warning = guards::check_stopped(&running, epoch, nodes.iter().all(runs_elsewhere))?;
+        let warnings = self.check_running(&running, nodes, epoch)?;
         known.retain(|node| running.iter().all(|it| it.node != *node));
         let silent = system::block_on(join_all(known.iter().map(|node| warn_if_open(self.config, node))))?;
-        Ok([warning, self.warn_of_other_machine(nodes)]
+        Ok(warnings
             .into_iter()
+            .chain([self.warn_of_other_machine(nodes)])
             .chain(silent)
             .flatten()
             .collect())
+    }
+
+    /// Refuses running nodes, except those beside a drill: the folder is a spare one, and each of `nodes` runs in another history than it has.
+    fn check_running(
+        self,
+        running: &[Running],
+        nodes: &[NodeId],
+        epoch: Option<u64>,
+    ) -> Result<[Option<String>; 2], String> {
+        if running.is_empty() {
+            return Ok([None, None]);
+        }
+        let record = self.record();
+        let epochs = self.own_epochs(&record);
+        let is_own = |node: &Running| node.epoch.is_some_and(|epoch| epochs.contains(&epoch));
+        let (own, beside): (Vec<Running>, Vec<Running>) = running.iter().cloned().partition(is_own);
+        let runs_beside = |id: &NodeId| beside.iter().any(|other| other.node.id == *id);
+        if record.is_spare && nodes.iter().all(runs_beside) {
+            return Ok([
+                guards::check_stopped(&own, epoch, false)?,
+                guards::check_stopped(&beside, epoch, true)?,
+            ]);
+        }
+        let is_listed = |other: &Running| {
+            self.config
+                .nodes
+                .iter()
+                .any(|node| node.address() == other.node.address())
+        };
+        match guards::check_stopped(running, epoch, false) {
+            Ok(warning) => Ok([warning, None]),
+            Err(why) if running.iter().any(is_listed) => Err(why),
+            Err(why) => Err(format!(
+                "{why}. For a drill, leave them running: write a new cluster with `ftq configure`, and restore into that"
+            )),
+        }
     }
 
     /// Returns a warning if a single node gets a folder where only another one has served.

@@ -142,6 +142,28 @@ fn a_restore_of_log_files_mixes_no_two_times() {
     interrupt_restore(StorageKind::Log);
 }
 
+#[test]
+#[cfg_attr(windows, ignore = "needs Unix")]
+fn a_spare_folder_stays_one_after_an_interrupted_restore() {
+    let (disk, original) = (FaultyDisk::new("drill".to_owned()), config("/data", StorageKind::Log));
+    let (store, copies) = (
+        Store {
+            files: Files(&disk),
+            config: &original,
+        },
+        Path::new("/copies"),
+    );
+    run_node(&disk, &original);
+    store.backup(NODE, copies).unwrap();
+    let (copy, _) = store.latest_copy(copies).unwrap();
+    let restore = |store: Store<'_>| store.restore(&[NODE], copies, None).is_ok();
+    assert!(restore(store) && !store.is_repeated(&copy));
+    at_every_step(&disk, &config("/spare", StorageKind::Log), restore, |store, is_done| {
+        assert!(is_done || restore(store));
+        assert!(store.is_repeated(&copy));
+    });
+}
+
 /// Checks that no node starts with old data while another starts with restored data, and that the old data stays whole.
 fn interrupt_restore(kind: StorageKind) {
     let (disk, config) = (FaultyDisk::new(format!("restore-{kind}")), config("/data", kind));

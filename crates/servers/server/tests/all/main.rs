@@ -2,6 +2,7 @@
 
 mod checkpoints;
 mod faulty_disk;
+mod inspect;
 mod interrupted;
 mod lost_end;
 mod node;
