@@ -30,7 +30,8 @@ const FLUSH_MS_MAX: u64 = file::FLUSH_US_MAX / 1000;
 ///
 /// On servers:
 ///   ftq cluster --open            starts five processes, and shows them
-///   ftq client push 1 42          sends an operation to them
+///   ftq client create_queue 7     creates a queue, and prints its id: 1
+///   ftq client push 1 42          adds an item to that queue
 ///   ftq configure one two three   prepares a cluster on three machines
 ///   ftq node --join one           adds a node to the cluster on `one`
 ///   ftq client members            lists the members, and can change them

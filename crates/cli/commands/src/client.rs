@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use ftqueue::{Answer, Operation, shortened};
+use ftqueue::{Answer, Operation, QueueError, shortened};
 use node::client::{Failure, OperationResult};
 use node::command_line;
 use rustyline::completion::{Completer, Pair};
@@ -31,9 +31,11 @@ use crate::out;
 use crate::signals::{self, OperationSignals};
 
 const EXAMPLES: &str = "Examples:
-  ftq client                  a prompt; `help` lists the operations
   ftq client create_queue 7   creates a queue with the label 7, prints its id
   ftq client push 1 42 43     adds two items to queue 1
+  ftq client pop 1            removes the oldest item, and prints it
+  ftq client help             lists the operations
+  ftq client                  a prompt for operations
   printf 'pop 1\\nqsize 1\\n' | ftq client
                               one operation a line, one answer a line
   ftq client members          lists the nodes; `members --help` has more
@@ -86,6 +88,10 @@ fn seconds(text: &str) -> Result<f64, String> {
 /// # Errors
 /// The configuration cannot be read, or the arguments are not an operation.
 pub(crate) fn client(args: &Client) -> Result<Exit, String> {
+    if args.operation.first().is_some_and(|word| word == "help") {
+        let text = format!("Operations:\n{}\n`ftq client --help` has examples and flags.\n", help());
+        return out::print(&text).map(|()| Exit::Clean);
+    }
     let config = args.contacts.config(&args.config)?;
     let timeout = args.timeout.map(Duration::from_secs_f64);
     let patience = Duration::from_secs_f64(args.patience.or(args.timeout).unwrap_or(PATIENCE_S));
@@ -134,6 +140,7 @@ fn run_lines(session: &Session, patience: Duration, timeout: Option<Duration>) -
         }
         let mut is_taken = false;
         let (text, exit) = match command_line::parse(line) {
+            _ if line == "help" => (help().trim_end().to_owned(), Exit::Clean),
             _ if members::is_command(line) => members::answer_line(session, line, patience),
             Ok(operation) => {
                 let started = Instant::now();
@@ -224,6 +231,10 @@ fn answer(done: &OperationResult, client: &ClusterClient) -> (String, Exit) {
         Ok(Answer::Qid(qid)) => (qid.to_string(), Exit::Clean),
         Ok(Answer::Size(size)) => (size.to_string(), Exit::Clean),
         Ok(answer) => (answer.to_string(), Exit::Clean),
+        Err(Failure::Queue(error @ (QueueError::NoSuchQueue | QueueError::NoSuchLabel))) => (
+            format!("{error}. `create_queue 7` creates one with the label 7, and prints its id"),
+            Exit::Violation,
+        ),
         Err(error @ (Failure::Queue(_) | Failure::KeyReused)) => (error.to_string(), Exit::Violation),
         Err(Failure::OutcomeUnknown) => {
             let text =
@@ -288,7 +299,9 @@ fn prompt(config: &Arc<ClusterConfig>, patience: Duration) -> Result<Exit, Strin
         },
     );
     let session = Session::open(config, listener)?;
-    out::print("Type an operation, such as push 1 42. Tab completes, `help` lists the operations, Ctrl-D ends.\n")?;
+    out::print(
+        "Type an operation, such as create_queue 7, and then push 1 42. Tab completes, `help` lists the operations, Ctrl-D ends.\n",
+    )?;
     loop {
         let text = match editor.readline("ftqueue> ") {
             Ok(text) => text,

@@ -36,7 +36,8 @@ enum Source {
 impl Source {
     fn read(file: &Path) -> Result<Source, String> {
         let path = file.display();
-        let bytes = files::read(file, recorder::FILE_BYTES_MAX).map_err(|error| format!("{path}: {error}"))?;
+        let bytes =
+            files::read(file, recorder::FILE_BYTES_MAX).map_err(|error| scenario_file::unreadable(file, &error))?;
         if !bytes.starts_with(RECORDED) {
             return scenario_file::parse(file, &bytes).map(|scenario| Source::Simulated(Box::new(scenario)));
         }

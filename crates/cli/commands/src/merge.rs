@@ -173,7 +173,13 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
 }
 
 fn read(file: &Path) -> Result<String, String> {
-    let failed = |error: std::io::Error| format!("{}: {error}", file.display());
+    let failed = |error: std::io::Error| {
+        let advice = match error.kind() {
+            std::io::ErrorKind::NotFound => ". `ftq fuzz --seeds 0..100 --part 0/2 --json > part-0.json` writes a part",
+            _ => "",
+        };
+        format!("{}: {error}{advice}", file.display())
+    };
     let mut bytes = Vec::new();
     if file == Path::new("-") {
         let read = std::io::stdin().take(BYTES_MAX as u64).read_to_end(&mut bytes);

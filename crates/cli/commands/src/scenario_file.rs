@@ -1,5 +1,6 @@
 //! Reads a saved simulation, for all commands that take one.
 
+use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use sim::{Scenario, file};
@@ -14,8 +15,17 @@ pub(crate) const RECORDED: &[u8] = b"FTQR";
 /// # Errors
 /// The file cannot be read, or is something else. The error names it.
 pub(crate) fn read(file: &Path) -> Result<Scenario, String> {
-    let bytes = files::read(file, file::FILE_BYTES_MAX).map_err(|error| format!("{}: {error}", file.display()))?;
+    let bytes = files::read(file, file::FILE_BYTES_MAX).map_err(|error| unreadable(file, &error))?;
     parse(file, &bytes)
+}
+
+/// Returns the error for the file of a run that cannot be read.
+pub(crate) fn unreadable(file: &Path, error: &io::Error) -> String {
+    let advice = match error.kind() {
+        ErrorKind::NotFound => ". `ftq sim --trace FILE` saves a run, and `ftq fuzz` one that violates a guarantee",
+        _ => "",
+    };
+    format!("{}: {error}{advice}", file.display())
 }
 
 /// Parses the bytes of a file like [`read`].

@@ -193,7 +193,7 @@ fn invalid_requests_get_a_problem() {
             "/v1/queues/9/items",
             json!({ "items": [1] }),
             404,
-            "no queue has this id",
+            "no queue has this id. Create one with create_queue: POST /v1/queues",
         ),
         (
             "/v1/queues/9/items",
@@ -205,7 +205,7 @@ fn invalid_requests_get_a_problem() {
             "/v1/queues/1/items",
             json!({ "items": ["x".repeat(40_000)] }),
             413,
-            "length limit",
+            "length limit of 32768 bytes",
         ),
     ] {
         let (found, problem) = post(node, path, None, &body);

@@ -10,6 +10,7 @@ mod deadlines;
 mod drills;
 mod endurance;
 mod evaluate;
+mod examples;
 mod exercise;
 mod explain;
 mod explore;

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use ftqueue::{Answer, Operation, Read};
 use raft_core::NodeId;
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use server::cluster_client::{self, ClusterClient};
 use server::config::ClusterConfig;
 use test_kit::process::{Run as _, command};
@@ -43,6 +43,8 @@ fn issue(authority: &Authority, host: &str, until: SystemTime, folder: &Path) {
     let key = KeyPair::generate().unwrap();
     let mut certificate = CertificateParams::new(vec![host.to_owned()]).unwrap();
     certificate.not_after = until.into();
+    // With the name of its authority, OpenSSL would take it for a self-signed one.
+    certificate.distinguished_name.push(DnType::CommonName, host);
     let certificate = certificate.signed_by(&key, authority).unwrap();
     fs::write(folder.join("node.pem"), certificate.pem()).unwrap();
     fs::write(folder.join("node.key"), key.serialize_pem()).unwrap();

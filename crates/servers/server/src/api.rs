@@ -8,6 +8,7 @@
 
 mod access;
 pub mod body;
+mod guide;
 mod health;
 mod keys;
 mod members;
@@ -135,7 +136,7 @@ pub(crate) fn front_routes(
     health::front_routes(Arc::clone(&api), tls).merge(routes(api))
 }
 
-/// Returns the routes for the queues and the members.
+/// Returns the routes for the queues, the members and the guide.
 pub(crate) fn routes(api: Arc<Api>) -> Router {
     // The router would keep several copies of the document, and few servers are ever asked for it.
     let description = || async { axum::Json(Description::openapi()) };
@@ -157,6 +158,7 @@ pub(crate) fn routes(api: Arc<Api>) -> Router {
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .layer(middleware::from_fn_with_state(Arc::clone(&api), accept))
         .layer(middleware::from_fn_with_state(Arc::clone(&api), access::check))
+        .layer(middleware::from_fn_with_state(Arc::clone(&api), guide::offer))
         .with_state(api)
 }
 
@@ -358,7 +360,16 @@ async fn read_bytes(api: &Api, request: Request) -> Result<Bytes, Problem> {
     let bytes = api.shutdown.until_closing(bytes).await;
     let bytes = bytes.ok_or_else(|| Problem::unavailable(STOPS))?;
     let bytes = bytes.map_err(|_| Problem::bad_request("the body did not arrive in time"))?;
-    bytes.map_err(|rejection| Problem::body(rejection.status(), &rejection.body_text()))
+    bytes.map_err(|rejection| {
+        let detail = match rejection.status() {
+            StatusCode::PAYLOAD_TOO_LARGE => format!(
+                "the body is over the length limit of {BODY_BYTES_MAX} bytes ({} KiB): send at most {ITEMS_AT_ONCE_MAX} items in one push",
+                BODY_BYTES_MAX / 1024
+            ),
+            _ => rejection.body_text(),
+        };
+        Problem::body(rejection.status(), &detail)
+    })
 }
 
 impl Api {

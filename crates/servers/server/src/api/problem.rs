@@ -114,7 +114,7 @@ impl Problem {
     pub(super) fn other_method() -> Problem {
         let title = "This route has another method";
         Problem::new(StatusCode::METHOD_NOT_ALLOWED, "method", title)
-            .with_detail("the header Allow lists the methods of this route")
+            .with_detail("the header Allow lists the methods of this route. GET / shows how to push and pop")
     }
 
     /// Returns the problem of a body that cannot be read, for example because it is too long.
@@ -180,6 +180,9 @@ impl Problem {
                 qid: Some(qid),
                 ..problem
             },
+            QueueError::NoSuchQueue | QueueError::NoSuchLabel => problem.with_detail(&format!(
+                "{error}. Create one with create_queue: POST /v1/queues with {{\"label\": 7}} answers with its id"
+            )),
             _ => problem,
         }
     }
