@@ -4,6 +4,8 @@ These arguments choose a legal style:
   batch       an append has at most 16 entries
   match-beat  twice a second, an append has no entries, and follows the last entry that the follower has confirmed
   beat        every second append has no entries
+  no-probe    like match-beat, and so is each append to a follower for which the leader has no new entry
+  uneven      the two nodes after the leader get one entry an append, so they fall behind
 
 These plant a bug:
   stale       a leader answers reads from its own state
@@ -66,13 +68,16 @@ class Node:
         if self.role == "leader":
             self.beats += 1
             most = 0 if "beat" in sys.argv and self.beats % 2 else 16 if "batch" in sys.argv else None
-            follows_match = "match-beat" in sys.argv and time.monotonic() > self.beat_at + 0.5
+            follows_match = bool({"match-beat", "no-probe"} & {*sys.argv}) and time.monotonic() > self.beat_at + 0.5
             self.beat_at = time.monotonic() if follows_match else self.beat_at
             most = 0 if follows_match else most
+            slow = sorted(self.peers, key=lambda peer: (peer < self.me, peer))[:2] if "uneven" in sys.argv else []
             for peer in self.peers:
-                before = self.match[peer] if follows_match else self.next[peer] - 1
+                is_idle = "no-probe" in sys.argv and self.next[peer] == len(self.log)
+                before = self.match[peer] if follows_match or is_idle else self.next[peer] - 1
+                entries = self.log[before + 1 :][: 0 if is_idle else 1 if peer in slow else most]
                 fields = {"prevLogIndex": before, "prevLogTerm": self.term_at(before), "leaderCommit": self.commit}
-                self.send(peer, type="ae", term=self.term, entries=self.log[before + 1 :][:most], **fields)
+                self.send(peer, type="ae", term=self.term, entries=entries, **fields)
             # The first answer brings the next round forward. Without waiting for one, a leader would flood a busy machine.
             self.round_at, self.round_end = time.monotonic(), self.sent
             self.deadline = self.round_at + 0.2
@@ -139,7 +144,7 @@ class Node:
             self.next[peer] = max(self.next[peer] - 20, 0)
             return
         self.match[peer] = max(self.match[peer], body["match"])
-        self.next[peer] = self.match[peer] + 1
+        self.next[peer] = max(self.match[peer] + 1, self.next[peer] if "no-probe" in sys.argv else 0)
         index = sorted([len(self.log) - 1, *self.match.values()])[len(self.peers) // 2]
         if "no-commit" in sys.argv:
             return

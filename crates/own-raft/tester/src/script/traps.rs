@@ -39,6 +39,48 @@ fn agrees_in(sent: &Sent) -> Option<u64> {
     }
 }
 
+/// Returns the index at which an append ends, as its program counts.
+fn end_of(sent: &Sent) -> Option<i64> {
+    let append = append_in(sent)?;
+    let count = append.entries.as_ref().map_or(0, Vec::len);
+    Some(append.previous_index.unwrap_or(0).saturating_add(count as i64))
+}
+
+/// Reports whether a follower has accepted an append that ends at or after an index. An answer without an id counts for the latest append.
+fn has_confirmed(session: &Session<'_>, since: Since, follower: usize, index: i64) -> bool {
+    let mut ends = HashMap::new();
+    for sent in since.sent(session) {
+        if let Some(end) = end_of(sent).filter(|_| sent.to == follower) {
+            ends.insert((sent.from, sent.msg_id), end);
+            ends.insert((sent.from, None), end);
+        } else if sent.from == follower
+            && agrees_in(sent).is_some()
+            && ends.get(&(sent.to, sent.in_reply_to)).is_some_and(|end| *end >= index)
+        {
+            return true;
+        }
+    }
+    false
+}
+
+/// Counts the appends that followers have accepted since a leader last sent entries that reach further than its earlier ones.
+fn idle_answers(session: &Session<'_>, since: Since, leader: usize) -> usize {
+    let mut ends = HashMap::new();
+    let mut count = 0;
+    for sent in since.sent(session) {
+        if sent.from == leader && has_entries(sent) {
+            let known = ends.entry(sent.to).or_default();
+            if end_of(sent) > *known {
+                *known = end_of(sent);
+                count = 0;
+            }
+        } else if sent.to == leader && agrees_in(sent).is_some() {
+            count += 1;
+        }
+    }
+    count
+}
+
 fn term_of(session: &Session<'_>) -> u64 {
     session.leader.map_or(0, |(term, _)| term)
 }
@@ -105,10 +147,11 @@ impl Stage<'_, '_> {
     }
 
     pub(super) fn figure_8(&mut self) -> Result<(), Problem> {
-        let (leader, nodes) = (self.leader, self.session.options.nodes);
-        let (heir, absent) = ((leader + 1) % nodes, (leader + 2) % nodes);
         // An entry of the heir's own term would commit the old ones by right.
         self.session.clients.is_quiet = true;
+        self.level_logs()?;
+        let (leader, nodes) = (self.leader, self.session.options.nodes);
+        let (heir, absent) = ((leader + 1) % nodes, (leader + 2) % nodes);
         let text = format!("the entries of {} reach only {}", name(leader), name(heir));
         let since = self.begin(&text, move |sent| {
             drop_if(is_request_for_vote(sent) || has_entries(sent) && sent.to != heir)
@@ -126,15 +169,13 @@ impl Stage<'_, '_> {
         self.elect(heir, Some(absent))?;
         // The heir needs some rounds to copy its entries, and to tell its commit index.
         let since = Since::now(self.session);
-        self.until(|session| {
-            since.count_sent(session, |sent| sent.to == heir && agrees_in(sent).is_some())
-                >= 4 * nodes.saturating_sub(2)
-        })
+        self.until(|session| idle_answers(session, since, heir) >= 4 * nodes.saturating_sub(2))
     }
 
     pub(super) fn stale_tail(&mut self) -> Result<(), Problem> {
-        let (deposed, old) = (self.leader, term_of(self.session));
         self.session.clients.is_quiet = true;
+        self.level_logs()?;
+        let (deposed, old) = (self.leader, term_of(self.session));
         let text = format!("{} is cut off, and takes writes that it cannot commit", name(deposed));
         self.begin(&text, move |sent| drop_if(touches(sent, deposed)));
         let mut keys: Vec<usize> = (0..TAIL)
@@ -158,27 +199,35 @@ impl Stage<'_, '_> {
             "the leader's appends are lost, and the next leader repairs the log of {}",
             name(deposed)
         );
-        let since = self.begin(&text, move |sent| {
+        self.begin(&text, move |sent| {
             drop_if(
                 append_in(sent).is_some_and(|it| it.term <= term) || sent.from == deposed && is_request_for_vote(sent),
             )
         });
-        self.until(|session| {
-            let (mut is_at_end, mut confirmed) = (false, 0);
-            for sent in since.sent(session) {
-                if let Some(append) = append_in(sent).filter(|_| sent.to == deposed) {
-                    is_at_end = append.term > term && append.previous_term > old && !has_entries(sent);
-                }
-                confirmed += usize::from(is_at_end && sent.from == deposed && agrees_in(sent).is_some());
-            }
-            confirmed > 1
-        })?;
+        self.until(|session| term_of(session) > term)?;
+        self.level_logs()?;
 
         // Only a leader's answers show what it has applied.
         self.elect(deposed, None)?;
         self.write_new_registers()?;
         keys.iter().for_each(|key| self.session.clients.read(deposed, *key));
         self.until(|session| !session.clients.has_errands())
+    }
+
+    /// Waits until each follower has the leader's whole log. A node that lags cannot win the election that a fault plans for it.
+    fn level_logs(&mut self) -> Result<(), Problem> {
+        let (since, nodes) = (Since::now(self.session), self.session.options.nodes);
+        // Some leaders look for the end of a follower's log only when they have a new entry for it.
+        self.write_new_registers()?;
+        self.until(|session| {
+            let is_current = |sent: &&Sent| append_in(sent).is_some_and(|append| append.term == term_of(session));
+            let end = since.sent(session).filter(is_current).filter_map(end_of).max();
+            end.zip(session.leader).is_some_and(|(end, (_, leader))| {
+                (0..nodes).all(|node| node == leader || has_confirmed(session, since, node, end))
+            })
+        })?;
+        self.leader = self.session.leader.map_or(self.leader, |(_, leader)| leader);
+        Ok(())
     }
 
     /// Lets only one node lead, and waits until it does.
