@@ -415,6 +415,64 @@ fn a_commit_beyond_the_match_is_provoked_although_heartbeats_are_rare_among_the_
     }
 }
 
+/// Asserts that a fault passes the Raft in Python with a style, and finds a bug that is added to it. Returns the answer about the bug.
+fn provoked(flags: &[&str], style: &str, bug: &str) -> Value {
+    let folder = tempfile::tempdir().unwrap();
+    let run = folder.path().join("run.jsonl");
+    let node = in_repository("crates/cli/tests/raft_node.py");
+    let test = [&["test", "--json", "--out", text_of(&run)], flags].concat();
+    let (code, result) = json(&[&test[..], &["--", "python3", &node, style]].concat());
+    assert_eq!(code, 0, "{result}");
+    // A busy machine can spoil a round.
+    let (code, result) = json(&[&test[..], &["--rounds", "3", "--", "python3", &node, style, bug]].concat());
+    assert_eq!(code, 1, "{result}");
+    result
+}
+
+#[test]
+#[ignore = "needs Python: cargo xtask test --only tools"]
+fn a_commit_beyond_the_match_is_provoked_although_only_a_new_entry_repairs_a_log() {
+    let result = provoked(&["--faults", "stale-tail"], "no-probe", "beyond");
+    let rule = result["runs"][0]["wrong_step"]["rule"].as_str().unwrap_or_default();
+    assert!(rule.contains("last new entry"), "{result}");
+}
+
+#[test]
+#[ignore = "needs Python: cargo xtask test --only tools"]
+fn the_commit_of_an_old_entry_is_provoked_although_followers_lag() {
+    let flags = ["--faults", "figure-8", "--nemesis-interval", "0.5"];
+    let result = provoked(&flags, "uneven", "old-term");
+    let rule = result["runs"][0]["wrong_step"]["rule"].as_str().unwrap_or_default();
+    assert!(rule.contains("of its own term"), "{result}");
+}
+
+#[test]
+fn a_line_has_one_time_in_the_text_and_in_the_json() {
+    let folder = tempfile::tempdir().unwrap();
+    let log = folder.path().join("n1.log");
+    for zone in ["Z", "+0200", "-0330"] {
+        let line = |level: &str, time: &str, text: &str| {
+            let own = format!(r#"{{"level":"{level}","ts":"2031-03-04T{time}{zone}","msg":"{text}"}}"#);
+            format!("Mar 04 {} one etcd[7]: {own}\n", &time[..8])
+        };
+        let lines = [
+            line("info", "10:00:01.250", "aaaaaaaaaaaaaaa1 became leader at term 5"),
+            line("warn", "10:00:04.750", "slow fdatasync"),
+        ];
+        fs::write(&log, lines.concat()).unwrap();
+        let (_, result) = json(&["check", text_of(&log), "--json"]);
+        let (leader, complaint) = (&result["leaders"][0], &result["complaints"][0]);
+        assert_eq!([&leader["at"], &complaint["at"]], ["10:00:01.250", "10:00:04.750"]);
+        let between_us = complaint["at_us"].as_i64().unwrap() - leader["at_us"].as_i64().unwrap();
+        assert_eq!(between_us, 3_500_000);
+        let (_, text) = ftq_command(&["check", text_of(&log)]).code_and_text();
+        assert!(
+            text.contains("Once, at 10:00:04.750") && text.contains("last at 10:00:04.750"),
+            "{text}"
+        );
+    }
+}
+
 #[test]
 #[ignore = "needs Python: cargo xtask test --only tools"]
 fn a_program_that_makes_no_progress_is_told_where_it_stops() {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::LazyLock;
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
-use observed::{Complaint, Level, Line, Run};
+use observed::{Clock, Complaint, Level, Line, Run};
 use serde_json::{Map, Value};
 
 use crate::files::Files;
@@ -53,6 +53,8 @@ static ANY_MARK: LazyLock<(AhoCorasick, Vec<Option<Level>>)> = LazyLock::new(|| 
 
 /// Returns the level of a line that complains, and its message with the reason.
 pub(crate) fn read(line: &str) -> Option<(Level, String)> {
+    let unwrapped = within_docker(line);
+    let line = unwrapped.as_deref().unwrap_or(line);
     let mark = ANY_MARK.0.find(line)?;
     let level = ANY_MARK.1[mark.pattern()]?;
     let plain = || match &line[mark.range()] {
@@ -67,6 +69,18 @@ pub(crate) fn read(line: &str) -> Option<(Level, String)> {
     };
     let text = of_json(line).unwrap_or_else(|| plain().to_owned());
     Some((level, shortened(&text).to_owned()))
+}
+
+/// Returns the line that one of Docker's files has wrapped in JSON.
+fn within_docker(line: &str) -> Option<String> {
+    let start = line.ends_with("\"}").then(|| line.find("{\"log\":\""))??;
+    let object: Map<String, Value> = serde_json::from_str(&line[start..]).ok()?;
+    Some(object.get("log")?.as_str()?.to_owned())
+}
+
+/// Returns the position of the level of a line, also of a harmless one.
+pub(crate) fn level_position(line: &str) -> Option<usize> {
+    ANY_MARK.0.find(line).map(|mark| mark.start())
 }
 
 /// Reports whether a line says that its process ends.
@@ -127,7 +141,7 @@ impl Complaints {
             known.count += if is_echo { 0 } else { new.count };
             new.files.retain(|file| !known.files.contains(file));
             known.files.append(&mut new.files);
-            if new.at_us >= known.at_us {
+            if !is_echo && new.at_us >= known.at_us {
                 (known.text, known.line, known.at_us) = (new.text, new.line, new.at_us);
             }
         } else if has_room {
@@ -147,7 +161,9 @@ impl Complaints {
 ///
 /// A line belongs to the run that began last before it in its file, or else to the first one there. A file without a run can be anything,
 /// such as the standard error of a server. Only its panics count, and they count for a run that is alone.
-pub(crate) fn add_to_runs(runs: &mut [Run], files: &Files, numbers: &[u32]) {
+///
+/// `time_of` returns the time of a line, as the patterns read it.
+pub(crate) fn add_to_runs(runs: &mut [Run], files: &Files, numbers: &[u32], time_of: impl Fn(&str) -> Option<i64>) {
     let mut starts: BTreeMap<Line, usize> = BTreeMap::new();
     for (position, run) in runs.iter().enumerate() {
         let mut firsts: BTreeMap<u32, Line> = BTreeMap::new();
@@ -164,13 +180,17 @@ pub(crate) fn add_to_runs(runs: &mut [Run], files: &Files, numbers: &[u32]) {
         let at = |number| Line { file, number };
         for (number, text) in (1..).zip(files.all[file as usize].text().lines()) {
             let Some(complaint) = read(text) else { continue };
-            let start = starts.range(at(0)..=at(number)).next_back();
-            let owner = match start.or_else(|| starts.range(at(0)..=at(u32::MAX)).next()) {
+            let before = starts.range(at(0)..=at(number)).next_back();
+            let start = before.or_else(|| starts.range(at(0)..=at(u32::MAX)).next());
+            let owner = match start {
                 Some((_, owner)) => *owner,
                 None if runs.len() == 1 && complaint.0 == Level::Panic && text.starts_with(&complaint.1) => 0,
                 None => continue,
             };
-            found.entry(owner).or_default().add(complaint, &name, at(number), None);
+            let at_us = start
+                .filter(|_| runs[owner].clock != Clock::Order)
+                .and_then(|_| time_of(text));
+            found.entry(owner).or_default().add(complaint, &name, at(number), at_us);
         }
     }
     for (owner, mut all) in found {

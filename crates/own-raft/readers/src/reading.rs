@@ -102,7 +102,8 @@ pub fn read(
             .flat_map(|run| run.notices.clone()),
     );
     runs.retain(|run| !is_empty(run));
-    complaints::add_to_runs(&mut runs, files, &others);
+    let time_of = |line: &str| Some(patterns.as_ref()?.time(line)?.1.at_us);
+    complaints::add_to_runs(&mut runs, files, &others, time_of);
     let mut is_used = vec![false; formats.len()];
     for run in &mut runs {
         let lines = run

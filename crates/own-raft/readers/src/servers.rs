@@ -11,22 +11,23 @@ mod kraft;
 mod nats;
 mod systems;
 mod tikv;
+mod times;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use observed::{Builder, Complaint, Kind, Level, Line, Run, Trouble};
+use observed::{Builder, Clock, Complaint, Kind, Level, Line, Run, Trouble};
 
 use crate::complaints::{self, Complaints};
-use crate::files::File;
 use crate::names::{rotations, short_names};
 use crate::problem::{Notice, Problem};
 use crate::scan::{END_LINES, Scan, check_events, drop_if_cut, step_us};
-use crate::timestamp::{self, Timestamp};
 use crate::values::{after, shortened, word};
+use clocks::Shifts;
 use cluster::{Cluster, Group, Reader, Sentence};
 use systems::Found;
 pub(crate) use systems::{declined, recognises};
+use times::Times;
 
 /// The systems that are read. A further one needs a row here, and a file with its reader.
 const READERS: &[Reader] = &[
@@ -64,16 +65,25 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
     let log_names = BTreeMap::from_iter(logs.iter().copied().zip(short_names(scan.files, &logs)));
     for (number, newest, [has_pre_vote, has_starts]) in parts {
         let file = scan.file(number);
-        let mut previous: Option<Timestamp> = None;
-        let (width, year) = (file.cut_width(), year_of(file));
+        let (width, mut times) = (file.cut_width(), Times::new(file));
         let (mut left, mut has_panicked) = (file.lines(), false);
-        scan.each_line_by_age(number, is_newest_first(file), |line, text| {
+        scan.each_line_by_age(number, times.is_newest_first, |line, whole| {
             left -= 1;
-            let complaint = complaints::read(text);
+            // `term 12` must not become `term 1`.
+            let text = match Some(whole.len()) == width {
+                true => whole.trim_end_matches(char::is_alphanumeric),
+                false => whole,
+            };
+            let (complaint, found) = (complaints::read(whole), systems::find(text));
             let is_quoted = complaint.is_some();
+            let time = if is_quoted || found.is_some() {
+                times.of_line(line.number, text, found.as_ref().map(|found| found.at))
+            } else {
+                None
+            };
+            let at_us = times.latest.map(|time| time.at_us);
             if let Some(complaint) = complaint {
-                let time = timestamp::first(text).map(|(_, time)| time.in_year(year)).or(previous);
-                let (tag, at_us) = (tag_of(text), time.map(|time| time.at_us));
+                let tag = tag_of(text);
                 if complaint.0 == Level::Panic {
                     has_panicked = true;
                     // A store of TiKV has thousands of regions.
@@ -89,28 +99,24 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
             }
             let mut note_unread = || {
                 // The stack of a panic has many such words.
-                if left < END_LINES && !is_quoted && !has_panicked && may_concern_leader(text) {
+                if left < END_LINES && !is_quoted && !has_panicked && may_concern_leader(whole) {
                     unread.insert(
                         newest,
-                        (line, Notice::UnreadEnd(&file.name, line.number, shortened(text)).text()),
+                        (
+                            line,
+                            Notice::UnreadEnd(&file.name, line.number, shortened(whole)).text(),
+                        ),
                     );
                 }
             };
-            // `term 12` must not become `term 1`.
-            let text = match Some(text.len()) == width {
-                true => text.trim_end_matches(char::is_alphanumeric),
-                false => text,
-            };
-            let Some(Found { system, phrase, at }) = systems::find(text) else {
+            let Some(Found { system, phrase, at }) = found else {
                 note_unread();
                 return Ok(());
             };
             let (reader, group) = (&READERS[system], (READERS[system].group)(text, at));
-            let time = time_of(file, line, text, at, previous).map(|time| time.in_year(year));
-            previous = time.or(previous);
             let sentence = Sentence {
                 line,
-                at_us: previous.map_or(step_us(line), |time| time.at_us),
+                at_us: at_us.unwrap_or(step_us(line)),
                 text,
                 phrase,
                 before: &text[..at],
@@ -162,14 +168,14 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
         cluster.builder.run.evidence.has_starts = READERS[system].shows_starts;
         runs.extend(cluster.finish()?);
     }
-    if runs.iter().all(|run| run.events.is_empty())
+    if runs.iter().all(|(run, _)| run.events.is_empty())
         && let Some(run) = without_election(scan, files)?
     {
-        runs = vec![run];
+        runs = vec![(run, Shifts::new())];
     }
     let is_alone = runs.len() == 1;
     let mut of_logs: BTreeMap<BTreeSet<u32>, Rc<[Complaint]>> = BTreeMap::new();
-    for run in &mut runs {
+    for (run, shifts) in &mut runs {
         let files = BTreeSet::from_iter(run.events.iter().map(|event| event.line.file));
         let own_logs = log_of.iter().filter(|(part, _)| is_alone || files.contains(part));
         let shared = of_logs
@@ -182,13 +188,40 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                 all.sorted().into()
             });
         run.complaints = shared.clone();
+        move_complaints(run, shifts, scan, &log_of);
         let own = unread
             .values()
             .filter(|(line, _)| is_alone || files.contains(&line.file));
         run.notices
             .extend(own.take(UNREAD_MAX).map(|(_, notice)| notice.clone()));
     }
-    Ok(runs)
+    Ok(runs.into_iter().map(|(run, _)| run).collect())
+}
+
+/// Puts the complaints of a run on the clock of its events. `log_of` has the log of each file.
+fn move_complaints(run: &mut Run, shifts: &Shifts, scan: &Scan<'_>, log_of: &BTreeMap<u32, u32>) {
+    if shifts.is_empty() {
+        return;
+    }
+    let writer = |line: Line| {
+        let text = scan.file(line.file).line(line.number).unwrap_or_default();
+        (log_of.get(&line.file), tag_of(text))
+    };
+    let shifts = BTreeMap::from_iter(shifts.iter().map(|(line, us)| ((writer(*line), *line), *us)));
+    let moved = run.complaints.iter().map(|complaint| {
+        // A complaint need not name its node. That is the node of the nearest event with the same log and tag.
+        let own = (writer(complaint.line), complaint.line);
+        let neighbours = [shifts.range(..=own).next_back(), shifts.range(own..).next()];
+        let nearest = neighbours.into_iter().flatten().find(|((other, _), _)| *other == own.0);
+        let shift_us = nearest.map_or(0, |(_, us)| *us);
+        Complaint {
+            at_us: complaint
+                .at_us
+                .map(|at_us| at_us.saturating_add(shift_us).min(Clock::US_MAX)),
+            ..complaint.clone()
+        }
+    });
+    run.complaints = moved.collect();
 }
 
 /// Returns a run for logs in which no line is about Raft. It has one mark: the first line that shows their system.
@@ -200,7 +233,8 @@ fn without_election(scan: &Scan<'_>, files: &[u32]) -> Result<Option<Run>, Probl
     let Some((line, text, system)) = first else {
         return Ok(None);
     };
-    let (mut builder, time) = (Builder::new(system, ""), timestamp::first(text).map(|(_, time)| time));
+    let mut builder = Builder::new(system, "");
+    let time = Times::new(scan.file(line.file)).of_line(line.number, text, None);
     builder.run.clock = time.map_or(builder.run.clock, |time| time.clock);
     let note = Kind::Note(builder.text(shortened(text)));
     builder.push(time.map_or(step_us(line), |time| time.at_us), line, None, None, note);
@@ -227,46 +261,6 @@ fn may_concern_leader(line: &str) -> bool {
         "panic",
     ];
     words.iter().any(|word| lower.contains(word))
-}
-
-/// Reports whether the times of a log fall. `journalctl -r` and many web consoles write the newest line first.
-fn is_newest_first(file: &File) -> bool {
-    let times = file
-        .some_lines()
-        .filter_map(|number| Some(timestamp::first(file.line(number)?)?.1.at_us));
-    let times: Vec<i64> = times.collect();
-    times.windows(2).map(|pair| (pair[1] - pair[0]).signum()).sum::<i64>() < 0
-}
-
-/// Returns the year of a log. Under journald, some of its lines can have only a month and a day.
-fn year_of(file: &File) -> Option<i32> {
-    let mut lines = file.some_lines().filter_map(|number| file.line(number));
-    lines.find_map(|text| timestamp::before(text, systems::find(text)?.at)?.year())
-}
-
-/// Returns the time of a line. etcd 3.4 writes only whole seconds in the lines of its Raft, so these take the fraction of the line before.
-fn time_of(file: &File, line: Line, text: &str, phrase: usize, previous: Option<Timestamp>) -> Option<Timestamp> {
-    let mut time = timestamp::before(text, phrase)?;
-    // A selection with the mouse can begin within the date.
-    if line.number == 1
-        && let Some((_, below)) = file.line(2).and_then(timestamp::first)
-    {
-        time = time.with_date_of(below);
-    }
-    if time.is_coarse {
-        let above = file
-            .line(line.number - 1)
-            .and_then(timestamp::first)
-            .map(|(_, time)| time);
-        let second = time.at_us..time.at_us + 1_000_000;
-        let earlier = above
-            .into_iter()
-            .chain(previous)
-            .map(|it| it.at_us)
-            .filter(|at_us| second.contains(at_us));
-        time.at_us = earlier.max().unwrap_or(time.at_us);
-    }
-    Some(time)
 }
 
 /// Returns the name that Compose, kubectl, journald or a collector of logs has put before a line. It tells the nodes of one file apart.

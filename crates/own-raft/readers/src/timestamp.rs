@@ -4,10 +4,10 @@ use std::ops::Range;
 use std::sync::LazyLock;
 
 use observed::Clock;
-use regex::{Regex, RegexBuilder};
+use regex::{Match, Regex, RegexBuilder};
 use time::{Date, Month, OffsetDateTime};
 
-use crate::values::{after, field};
+use crate::values::field;
 
 /// A time of day, with any of the usual dates before it: of ISO 8601 and Go, of glog, or of syslog.
 pub(crate) const EXPRESSION: &str = concat!(
@@ -101,19 +101,87 @@ pub(crate) fn first(line: &str) -> Option<(Range<usize>, Timestamp)> {
         .find_map(|found| Some((found.range(), parse(found.as_str())?)))
 }
 
-/// Returns the time that the program itself has written before a position of the line. Journald, Kubernetes and CI put theirs further in
-/// front.
-pub(crate) fn before(line: &str, position: usize) -> Option<Timestamp> {
-    let head = &line[..position];
-    // HashiCorp's JSON has its time behind the message.
-    let of_hashicorp = || after(head, "{\"@").and_then(|_| after(line, "\"@timestamp\":\""));
-    if let Some((_, time)) = after(head, "\"ts\":\"").or_else(of_hashicorp).and_then(first) {
-        return Some(time);
+/// How a time is written. This tells the time of a prefix from that of a program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Form {
+    /// The sign after the year, if the date begins with one.
+    separator: Option<char>,
+    has_date: bool,
+    has_zone: bool,
+}
+
+/// A time in a line.
+#[derive(Clone, Copy)]
+pub(crate) struct Written {
+    pub(crate) time: Timestamp,
+    /// `None` for a number of seconds.
+    pub(crate) form: Option<Form>,
+    /// Its position in the line.
+    start: usize,
+}
+
+impl Written {
+    fn of(found: Match<'_>) -> Option<Written> {
+        let (date, time) = found.as_str().split_at(found.as_str().find(':')? - 2);
+        let form = Form {
+            separator: date.chars().find(|sign| ['-', '/'].contains(sign)),
+            has_date: !date.is_empty(),
+            has_zone: time.contains(['Z', '+', '-']),
+        };
+        Some(Written {
+            time: parse(found.as_str())?,
+            form: Some(form),
+            start: found.start(),
+        })
     }
-    let seconds = field(head, "ts").and_then(|seconds| seconds.parse().ok());
-    let own = || parse(TIMESTAMP.find_iter(head).last()?.as_str());
-    let later = || first(&line[position..]).map(|(_, time)| time);
-    seconds.map(Timestamp::of_seconds).or_else(own).or_else(later)
+
+    fn of_seconds(text: &str, start: usize) -> Option<Written> {
+        let time = Timestamp::of_seconds(text.parse().ok()?);
+        Some(Written {
+            time,
+            form: None,
+            start,
+        })
+    }
+
+    /// Reads the value of a key of JSON, which may be inside a JSON text.
+    fn of_key(line: &str, quoted_key: &str) -> Option<Written> {
+        let value = line.match_indices(quoted_key).find_map(|(at, _)| {
+            let rest = line[at + quoted_key.len()..].trim_start_matches('\\');
+            Some(rest.strip_prefix("\":")?.trim_start_matches([' ', '\\', '"']))
+        })?;
+        let start = line.len() - value.len();
+        let seconds = value.split([',', '}', '"', '\\']).next()?;
+        Written::of_seconds(seconds, start).or_else(|| Written::of(TIMESTAMP.find_at(line, start)?))
+    }
+}
+
+/// Returns the time that the program itself has written, in a line whose message has begun at a position. Journald, Kubernetes and CI
+/// put theirs further in front. If the program has written none, this returns theirs.
+pub(crate) fn innermost(line: &str, position: usize) -> Option<Written> {
+    let head = &line[..position];
+    let begins_object = |key_start: &str| {
+        let mut objects = head
+            .match_indices('{')
+            .map(|(at, _)| head[at + 1..].trim_start_matches('\\'));
+        objects.any(|object| object.starts_with(key_start))
+    };
+    let of_zap = || begins_object("\"").then(|| Written::of_key(line, "\"ts"))?;
+    let of_hashicorp = || begins_object("\"@").then(|| Written::of_key(line, "\"@timestamp"))?;
+    of_zap()
+        .or_else(of_hashicorp)
+        .or_else(|| Written::of_seconds(field(head, "ts")?, position))
+        .or_else(|| Written::of(TIMESTAMP.find_iter(head).last()?))
+        .or_else(|| Written::of(TIMESTAMP.find_at(line, position)?))
+}
+
+/// Returns the time that a collector has put around a line with another time. Docker's files have it at the end.
+pub(crate) fn around(line: &str, own: Written) -> Option<Written> {
+    let behind = || {
+        let at = line.rfind(r#"","time":""#).filter(|at| *at > own.start)?;
+        TIMESTAMP.find_at(line, at)
+    };
+    Written::of(TIMESTAMP.find(&line[..own.start]).or_else(behind)?)
 }
 
 fn parse(text: &str) -> Option<Timestamp> {
@@ -182,7 +250,7 @@ mod tests {
                 250_000,
             ),
         ] {
-            let time = before(line, line.find('X').unwrap()).unwrap();
+            let time = innermost(line, line.find('X').unwrap()).unwrap().time;
             assert_eq!(time.at_us - NOON_US, after_noon_us, "{line}");
         }
         let text = |line| first(line).map(|(_, time)| time.clock.text(time.at_us));

@@ -168,7 +168,7 @@ impl Patterns {
     }
 
     /// Returns the time of a line, and where it stands. Without a pattern for it, that is the first time of day.
-    pub(super) fn time(&self, line: &str) -> Option<(std::ops::Range<usize>, Timestamp)> {
+    pub(crate) fn time(&self, line: &str) -> Option<(std::ops::Range<usize>, Timestamp)> {
         if !self.has("time") {
             return timestamp::first(line);
         }

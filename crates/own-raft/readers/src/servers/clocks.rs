@@ -2,33 +2,41 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use observed::{Clock, Kind, MessageKind, Node, Role, Run};
+use observed::{Clock, Kind, Line, MessageKind, Node, Role, Run};
 
 use crate::problem::Notice;
 
 /// The differences that are left alone, in microseconds: loggers round their times. Clocks that drift need a larger one.
 const TOLERANCES_US: [i64; 5] = [2_000, 20_000, 200_000, 1_000_000, 10_000_000];
 
-/// `is_coarse` says whether some lines have only whole seconds.
-pub(super) fn align(run: &mut Run, is_coarse: bool) {
+/// The microseconds by which the line of each event was moved. It is empty if none was.
+pub(super) type Shifts = BTreeMap<Line, i64>;
+
+/// Moves the events. `is_coarse` says whether some lines have only whole seconds.
+pub(super) fn align(run: &mut Run, is_coarse: bool) -> Shifts {
+    let mut moved = Shifts::new();
     if run.clock == Clock::Order {
-        return;
+        return moved;
     }
     let leads = leads(run);
     let mut tolerances = TOLERANCES_US.into_iter().filter(|us| !is_coarse || *us >= 1_000_000);
     let shifts = tolerances.find_map(|tolerance_us| shifts(run.nodes.len(), &leads, tolerance_us));
     let Some(shifts) = shifts.filter(|_| !leads.is_empty()) else {
-        return run.notices.push(Notice::ClocksUnchecked.text());
+        run.notices.push(Notice::ClocksUnchecked.text());
+        return moved;
     };
+    let has_shift = shifts.iter().any(|shift_us| *shift_us > 0);
     for (node, shift_us) in run.nodes.iter().zip(&shifts).filter(|(_, shift_us)| **shift_us > 0) {
         run.notices.push(Notice::ClockMoved(&node.name, *shift_us).text());
     }
     for event in &mut run.events {
         let shift_us = event.node.map_or(0, |node| shifts[node.index()]);
         event.at_us = event.at_us.saturating_add(shift_us).min(Clock::US_MAX);
+        moved.extend(has_shift.then_some((event.line, shift_us)));
     }
     run.events.sort_by_key(|event| event.at_us);
     run.find_span();
+    moved
 }
 
 /// Returns for pairs of nodes by how much the first one's clock must at least be ahead of the second one's.

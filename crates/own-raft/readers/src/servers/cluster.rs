@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use observed::{Builder, Clock, Kind, Line, Node, Role, Run};
 
-use super::{clocks, implied};
+use super::clocks::{self, Shifts};
+use super::implied;
 use crate::problem::{Notice, Problem};
 use crate::timestamp::Timestamp;
 
@@ -299,8 +300,8 @@ impl Cluster {
             })
     }
 
-    /// Returns a run for each cluster among the nodes.
-    pub(super) fn finish(mut self) -> Result<Vec<Run>, Problem> {
+    /// Returns a run for each cluster among the nodes, and how far its lines were moved.
+    pub(super) fn finish(mut self) -> Result<Vec<(Run, Shifts)>, Problem> {
         let groups = self.groups();
         let mut runs = Vec::new();
         for (number, group) in (1..).zip(&groups) {
@@ -321,11 +322,13 @@ impl Cluster {
                 run.notices
                     .push(Notice::MissingLogs(run.nodes.len() - speakers.len(), run.nodes.len()).text());
             }
-            if speakers.len() > 1 {
-                clocks::align(&mut run, self.is_coarse);
-            }
+            let shifts = if speakers.len() > 1 {
+                clocks::align(&mut run, self.is_coarse)
+            } else {
+                Shifts::new()
+            };
             implied::complete(&mut run);
-            runs.push(run);
+            runs.push((run, shifts));
         }
         Ok(runs)
     }

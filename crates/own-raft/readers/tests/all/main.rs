@@ -10,6 +10,7 @@ mod patterns;
 mod published;
 mod saving;
 mod servers;
+mod times;
 
 use std::fs;
 use std::path::{Path, PathBuf};
