@@ -133,7 +133,12 @@ fn without_leader(run: &Run, state: &Leadership<'_>, lost: usize) -> Vec<String>
         Leader::Proven(reign) if !run.evidence.is_guessed => end_of_last(run, reign).0,
         leader => format!("The last leader that they name is {}.", run.name(leader.node())),
     });
-    [headline].into_iter().chain(before).collect()
+    let asking = state.asking.filter(|_| !state.is_missed && run.clock != Clock::Order);
+    let asking = asking.map(|(node, first)| {
+        let (name, time) = (run.name(node), duration(run.span().1 - run.events[first].at_us));
+        format!("{name} has missed a leader for {time}.")
+    });
+    [headline].into_iter().chain(asking).chain(before).collect()
 }
 
 /// Returns what the lines cannot tell, and whose log would.

@@ -12,6 +12,9 @@ pub(crate) const WARNINGS_US: i64 = 30_000_000;
 /// How long before a leader's end a line can give the reason for it.
 const CAUSE_US: i64 = 5_000_000;
 
+/// A follower without a leader starts an election within this time, and then writes a line. Consul's election timeout is up to 10 s.
+pub(crate) const TIMEOUT_US: i64 = 15_000_000;
+
 /// The clocks of two servers seldom differ by more.
 const CLOCKS_US: i64 = 100_000;
 
@@ -28,7 +31,7 @@ pub struct Reign {
     pub from_us: i64,
     /// When it ended, or the end of the run.
     pub until_us: i64,
-    /// The time without a leader before it.
+    /// The time without a leader before it, unless a missing log may show a leader in that time.
     pub leaderless: Option<Leaderless>,
     /// Why the leader changed, in whole sentences. It is empty if the lines were read by a guess.
     pub reason: String,
@@ -123,6 +126,9 @@ pub fn reigns(run: &Run) -> Vec<Reign> {
             Some(old) => {
                 let own = &by_node[old.node.index()];
                 explain(run, old, own, reign);
+                if may_hide_leader(run, &by_node, old, reign) {
+                    reign.leaderless = None;
+                }
                 since_us = since_us.min(old.until_us);
             }
             None if is_new_history => reign.reason = "This is the first leader of a new history.".to_owned(),
@@ -135,6 +141,37 @@ pub fn reigns(run: &Run) -> Vec<Reign> {
         reign.warnings = warnings(run, first..reign.event, since_us - WARNINGS_US);
     }
     spans
+}
+
+/// Reports whether a node without a log may have led in the time without a leader before `new`. `by_node` has the events of each node.
+fn may_hide_leader(run: &Run, by_node: &[Vec<usize>], old: &Reign, new: &Reign) -> bool {
+    let has_term_between = old
+        .term
+        .zip(new.term)
+        .is_none_or(|(old, new)| new > old.saturating_add(1));
+    let lacks_log = by_node.len() == 1 || by_node.iter().any(Vec::is_empty);
+    let Some(leaderless) = new.leaderless.filter(|_| has_term_between && lacks_log) else {
+        return false;
+    };
+    // A node that has found a leader names it, or stops asking for votes.
+    let mut asked_us = new.from_us - leaderless.us;
+    let between = &run.events[old.event..new.event];
+    for event in &between[between.partition_point(|event| event.at_us < asked_us)..] {
+        match event.kind {
+            Kind::Names(leader, _) | Kind::Trouble(Trouble::NoLeader(Some(leader)), _)
+                if by_node[leader.index()].is_empty() && ![old.node, new.node].contains(&leader) =>
+            {
+                return true;
+            }
+            Kind::Role(Role::Candidate | Role::PreCandidate) | Kind::Trouble(Trouble::NoLeader(None), _)
+                if event.at_us - asked_us <= TIMEOUT_US =>
+            {
+                asked_us = event.at_us;
+            }
+            _ => {}
+        }
+    }
+    new.from_us - asked_us > TIMEOUT_US
 }
 
 /// Returns what is known of the time before the first leader: its own lines may say from whom it has taken over.

@@ -14,7 +14,7 @@ struct Attempt {
     term: Option<u64>,
 }
 
-/// Returns a statement for each node that has stood in vain: since the last leader, or before it if that still leads.
+/// Returns a statement for each node that has started elections in vain: since the last leader, or before it if that still leads.
 pub(super) fn failed(run: &Run, state: &Leadership<'_>) -> Vec<Statement> {
     let first = state
         .lost
@@ -52,12 +52,12 @@ pub(super) fn failed(run: &Run, state: &Leadership<'_>) -> Vec<Statement> {
         let text = match (count, terms().min().zip(terms().max())) {
             (1, _) if are_pre_votes => format!("{name} asked for pre-votes once, without a majority."),
             _ if are_pre_votes => format!("{name} asked for pre-votes {count} times, without a majority."),
-            (1, Some((term, _))) => format!("{name} stood for election in term {term}, and has not won."),
-            (1, None) => format!("{name} stood for election once, and has not won."),
+            (1, Some((term, _))) => format!("{name} started an election in term {term}, and has not won."),
+            (1, None) => format!("{name} started one election, and has not won."),
             (_, Some((low, high))) if low < high => {
-                format!("{name} stood in {count} elections without a win, from term {low} to term {high}.")
+                format!("{name} started {count} elections without a win, from term {low} to term {high}.")
             }
-            _ => format!("{name} stood in {count} elections without a win."),
+            _ => format!("{name} started {count} elections without a win."),
         };
         Some(Statement { text, event })
     };

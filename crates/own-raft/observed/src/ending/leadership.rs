@@ -1,11 +1,12 @@
 //! Finds the leader at the end of the lines.
 
+use crate::clock::Clock;
 use crate::event::{Event, Kind, MessageKind, Node, Role, Trouble};
-use crate::reigns::{NamedLeader, Reign};
+use crate::reigns::{NamedLeader, Reign, TIMEOUT_US};
 use crate::run::Run;
 
-/// A follower without a leader stands within this time, and then writes a line. Consul's election timeout is up to 10 s.
-const TIMEOUT_US: i64 = 15_000_000;
+/// The lines of one try to be elected lie closer together than this. No election timeout is so short.
+const RETRY_US: i64 = 100_000;
 
 /// A node that runs notices a broken connection within this time, and then writes a line.
 const SILENCE_US: i64 = 2_000_000;
@@ -46,8 +47,10 @@ pub(super) struct Leadership<'a> {
     pub(super) previous: usize,
     /// Since when no leader is known.
     pub(super) lost: Option<usize>,
-    /// Whether a node misses a leader at the end.
+    /// Whether the lines show that nobody leads at the end.
     pub(super) is_missed: bool,
+    /// The node that has kept asking for a leader longest, and its first try.
+    pub(super) asking: Option<(Node, usize)>,
     /// The last sign that the others cannot reach a leader which has fallen silent, and which none of them has given up yet.
     pub(super) unreached: Option<usize>,
 }
@@ -64,6 +67,8 @@ struct Witness {
     led_by: Option<Node>,
     /// The first and the last of the signs that it misses a leader.
     signs: Option<(usize, usize)>,
+    /// Whether these signs are from more than one try.
+    has_retried: bool,
 }
 
 impl Witness {
@@ -74,9 +79,10 @@ impl Witness {
             .is_some_and(|(_, last)| stands || at_us - run.events[last].at_us <= TIMEOUT_US)
     }
 
-    /// Reports whether it has missed a leader for longer than it has been quiet since. After a single try, it may follow one in silence.
+    /// Reports whether it has tried again, and has missed a leader for longer than it has been quiet since. After a single try, it may
+    /// follow one in silence.
     fn keeps_asking(&self, run: &Run) -> bool {
-        self.signs.is_some_and(|(first, last)| {
+        self.signs.filter(|_| self.has_retried).is_some_and(|(first, last)| {
             let (first_us, last_us) = (run.events[first].at_us, run.events[last].at_us);
             matches!(self.role, Some(Role::Candidate | Role::PreCandidate))
                 || run.span().1 - last_us <= last_us - first_us
@@ -102,6 +108,16 @@ impl Witness {
         }
     }
 
+    /// Reports whether a sign begins another try than the sign before it.
+    fn is_retry(&self, run: &Run, before: &Event, sign: &Event) -> bool {
+        match (self.role, &sign.kind) {
+            // It has won its pre-vote.
+            (Some(Role::PreCandidate), Kind::Role(Role::Candidate)) => false,
+            (old, Kind::Role(new)) if run.clock == Clock::Order => old == Some(*new),
+            _ => sign.at_us - before.at_us >= RETRY_US,
+        }
+    }
+
     fn follow(&mut self, run: &Run, position: usize) {
         let event = &run.events[position];
         if self.loses_new_leader(event).is_some() {
@@ -120,6 +136,8 @@ impl Witness {
                 // A node that only complains does so at its own pace.
                 let is_complaint = matches!(event.kind, Kind::Trouble(Trouble::NoLeader(None), _));
                 let earlier = self.signs.filter(|_| is_complaint || self.misses(run, event.at_us));
+                self.has_retried =
+                    earlier.is_some_and(|(_, last)| self.has_retried || self.is_retry(run, &run.events[last], event));
                 self.signs = Some((earlier.map_or(position, |(first, _)| first), position));
             }
             Kind::Role(Role::Leader) | Kind::Names(..) | Kind::Led(..) => self.signs = None,
@@ -196,7 +214,7 @@ impl<'a> Leadership<'a> {
             }
         }
         let missing = Vec::from_iter(witnesses.iter().filter(|it| it.misses(run, run.span().1)));
-        let first_sign = missing.iter().filter_map(|it| Some(it.signs?.0)).min();
+        let first_sign = first_common_sign(run, &missing, witnesses.len());
         let speakers = witnesses.iter().filter(|it| it.last_us.is_some()).count();
         let lost = match &last {
             Some(Leader::Proven(Reign { ended: Some(ended), .. })) => match run.events[*ended].kind {
@@ -217,11 +235,19 @@ impl<'a> Leadership<'a> {
             // A guess may only have missed the lines of leaders.
             None => first_sign.filter(|_| !run.evidence.is_guessed),
         };
-        // A leader from before the lines may still serve the other nodes.
-        let is_missed = first_sign.is_some() && (last.is_some() || 2 * missing.len() > speakers);
-        let has_all_logs = speakers == witnesses.len();
-        let is_missed =
-            is_missed && !run.evidence.is_guessed && (has_all_logs || missing.iter().any(|it| it.keeps_asking(run)));
+        let askers = (0..).map(Node).zip(&witnesses).filter(|(_, witness)| {
+            witness.misses(run, run.span().1) && witness.keeps_asking(run) && !run.evidence.is_guessed
+        });
+        let asking = askers
+            .filter_map(|(node, witness)| Some((node, witness.signs?.0)))
+            .min_by_key(|(_, first)| *first);
+        // A leader from before the lines may still serve the other nodes, and the lines of one node need not name any of them.
+        let is_missed_by_most = missing.len() > 1 && 2 * missing.len() > witnesses.len();
+        let has_all_logs = speakers > 1 && speakers == witnesses.len();
+        let is_missed = first_sign.is_some()
+            && !run.evidence.is_guessed
+            && (last.is_some() || is_missed_by_most)
+            && (has_all_logs || asking.is_some());
         // A leader that runs notices a broken connection, too.
         let unreached = last.as_ref().filter(|_| lost.is_none()).and_then(|leader| {
             let missed = witnesses[leader.node().index()].missed_in_silence(run);
@@ -232,9 +258,22 @@ impl<'a> Leadership<'a> {
             previous,
             lost,
             is_missed,
+            asking,
             unreached,
         }
     }
+}
+
+/// Returns the first sign that these nodes miss a leader. A node that was cut off long before half of all nodes missed one does not count.
+fn first_common_sign(run: &Run, missing: &[&Witness], nodes: usize) -> Option<usize> {
+    let mut firsts = Vec::from_iter(missing.iter().filter_map(|witness| Some(witness.signs?.0)));
+    firsts.sort_unstable();
+    let deciding = firsts.get(nodes.saturating_sub(1) / 2).or(firsts.first())?;
+    let since_us = run.events[*deciding].at_us - TIMEOUT_US;
+    firsts
+        .iter()
+        .copied()
+        .find(|first| run.events[*first].at_us >= since_us)
 }
 
 /// Reports whether a leader that a later line shows has taken the place of `last`. A node can still believe in a deposed one.

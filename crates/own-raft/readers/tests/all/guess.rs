@@ -247,7 +247,7 @@ fn an_unread_line_that_may_end_the_last_reign_is_quoted() {
 fn a_term_after_the_time_is_no_clock_and_a_try_is_no_election() {
     let run = sure("001109 T0002 LEAD S1 became leader\n001302 T0002 VOTE S0 Try Starting election\n");
     let told = crate::outages::told(&run);
-    assert!(run.events[0].at_us == 110_900 && !told.contains("stood"), "{told}");
+    assert!(run.events[0].at_us == 110_900 && !told.contains("started"), "{told}");
 }
 
 #[test]

@@ -72,7 +72,8 @@ const ANSWERS: [(&str, &[&str]); 11] = [
     (
         "kraft-lost-elections",
         &[
-            "In these lines, nobody",
+            "These lines do not show who leads",
+            "1 has missed a leader for 5.0 s.",
             "from term 12 to term 13",
             "1 got no vote from 2, 3.",
         ],
@@ -187,7 +188,7 @@ fn a_follower_of_kraft_names_its_leader_until_it_loses_it() {
     let second = line(5, &format!("Unattached(epoch=5, voters=[1, 2, 3]) from {follower}"));
     assert_tells(
         &run_of(&[("k.log", first + &second)]),
-        &["In these lines, nobody has led since 10:00:05", "name is 3."],
+        &["These lines do not show who leads after 10:00:05", "name is 3."],
     );
 }
 
@@ -292,7 +293,6 @@ fn the_writer_of_a_nameless_line_is_concluded_from_what_it_says() {
 #[test]
 fn a_single_candidate_among_content_nodes_proves_no_outage() {
     let a = etcd("a", &["1 A is starting a new election at term 2"]);
-    assert_tells(&run_of(std::slice::from_ref(&a)), &["In these lines, nobody has led"]);
     let others = [
         etcd("b", &["0 B became follower at term 2"]),
         etcd("c", &["0 C became follower at term 2"]),
@@ -372,13 +372,13 @@ fn lines_that_begin_within_an_election_or_a_shutdown_tell_it() {
     let lines = [stale, "2 A received MsgVoteResp rejection from C at term 5"];
     assert_tells(
         &run_of(&[etcd("a", &lines)]),
-        &["In these lines, nobody", "they name is bbbb", "election in term 5"],
+        &["These lines do not show", "they name is bbbb", "election in term 5"],
     );
     let kraft = |lines: &[&str]| {
         let lines = lines.iter().map(|line| format!("10:00:00 [RaftManager id=1] {line}\n"));
         run_of(&[("own.log", String::from_iter(lines))])
     };
-    assert_tells(&kraft(&["Election has timed out"]), &["", "1 stood for election"]);
+    assert_tells(&kraft(&["Election has timed out"]), &["", "1 started one election"]);
     let resigns = "Completed transition to ResignedState(epoch=4, voters=[]) from Leader(epoch=4, voters=[])";
     assert_tells(
         &kraft(&["Beginning graceful shutdown", resigns]),
@@ -396,4 +396,93 @@ fn old_votes_rejected_snapshots_and_lines_without_a_year_are_read() {
                  Sep 15 10:00:03 one k3s[7]: health check for peer bbbbbbbbbbbbbbb2 could not connect\n";
     let events = run_of(&[("own.log", lines)]).events;
     assert_eq!(events[events.len() - 1].at_us - events[0].at_us, 3_000_000);
+}
+
+/// Returns the lines of one try of a node of etcd at a second: with a pre-vote, with a vote, or with both.
+fn tries(node: &str, second: f64, term: u64) -> [Vec<String>; 3] {
+    let at = |ms: f64, text: String| format!("{} {node} {text}", second + ms / 1e3);
+    let begins = at(0.0, format!("is starting a new election at term {term}"));
+    let asks = at(1.0, format!("became pre-candidate at term {term}"));
+    let stands = |ms| at(ms, format!("became candidate at term {}", term + 1));
+    let sends = |kind: &str| {
+        at(
+            2.0,
+            format!("[logterm: 2, index: 9] sent {kind} request to C at term {term}"),
+        )
+    };
+    [
+        vec![begins.clone(), asks.clone(), sends("MsgPreVote")],
+        vec![begins.clone(), stands(1.0)],
+        vec![begins, asks, stands(300.0)],
+    ]
+}
+
+fn etcd_of(name: &str, lines: &[String]) -> crate::Named {
+    etcd(name, &Vec::from_iter(lines.iter().map(String::as_str)))
+}
+
+#[test]
+fn the_tries_of_one_node_show_an_outage_only_if_it_has_lost_a_leader_and_keeps_asking() {
+    let pasts: [&[&str]; 4] = [
+        &[],
+        &["1 A became follower at term 2"],
+        &["1 raft.node: A elected leader B at term 2"],
+        &["1 A became leader at term 2", "9 A became follower at term 2"],
+    ];
+    for (number, past) in pasts.into_iter().enumerate() {
+        for (kind, count) in (0..3).flat_map(|kind| (1..5).map(move |count| (kind, count))) {
+            let mut lines = Vec::from_iter(past.iter().map(|line| (*line).to_owned()));
+            for round in 0..count {
+                let term = if kind == 0 { 2 } else { 2 + round };
+                lines.extend(tries("A", 10.0 + round as f64, term)[kind].clone());
+            }
+            let told = told(&run_of(&[etcd_of("a", &lines)]));
+            let is_outage = number >= 2 && count > 1;
+            assert_eq!(told.contains("nobody"), is_outage, "{lines:#?}\n{told}");
+            assert_eq!(
+                told.starts_with("These lines do not show who leads"),
+                !is_outage,
+                "{told}"
+            );
+            assert_eq!(
+                told.contains("has missed a leader for"),
+                !is_outage && count > 1,
+                "{told}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_outage_does_not_begin_with_the_tries_of_a_node_that_was_cut_off_long_before() {
+    for past in [&[][..], &["1 C became leader at term 2"]] {
+        let asks = |node: &str, from: u32| {
+            Vec::from_iter((from..55).flat_map(|second| tries(node, second.into(), 2)[0].clone()))
+        };
+        let mut files = vec![etcd_of("a", &asks("A", 5)), etcd_of("b", &asks("B", 50))];
+        files.extend((!past.is_empty()).then(|| etcd("c", past)));
+        assert_tells(
+            &run_of(&files),
+            &["In these lines, nobody has led for 4.0 s, since 12:00:50"],
+        );
+    }
+}
+
+#[test]
+fn no_time_without_a_leader_spans_a_term_whose_leader_may_be_in_a_missing_log() {
+    let names = "11 raft.node: A elected leader B at term 3";
+    for (between, (second, term), expected_us) in [
+        (None, (12, 3), Some(2_000_000)),
+        (None, (50, 3), Some(40_000_000)),
+        (None, (12, 4), Some(2_000_000)),
+        (None, (50, 4), None),
+        (Some(names), (12, 4), None),
+        (Some(names), (50, 4), None),
+    ] {
+        let again = format!("{second} A became leader at term {term}");
+        let lines = ["1 A became leader at term 2", "10 A became follower at term 2"];
+        let lines = Vec::from_iter(lines.into_iter().chain(between).chain([&*again]));
+        let reigns = observed::reigns(&run_of(&[etcd("a", &lines)]));
+        assert_eq!(reigns[1].leaderless.map(|time| time.us), expected_us, "{lines:?}");
+    }
 }

@@ -132,7 +132,10 @@ fn a_named_leader_and_a_pre_vote_are_no_events() {
     assert_eq!(leaders(&run), "2 a, 7 c");
     assert_sound(&run);
     let reigns = observed::reigns(&run);
-    assert_eq!(reigns[1].leaderless.unwrap().sentence(), "Nobody led for 1.0 s.");
+    assert_eq!(
+        reigns[1].leaderless, None,
+        "the missing log may show a leader of term 6"
+    );
     assert!(reigns[1].reason.contains("had the higher term 6"));
     assert_eq!(observed::named_leaders(&run, &reigns)[0].term, Some(6));
 }
