@@ -33,7 +33,7 @@ The word before each test:
   FAIL    it is red
   UNSEEN  it has passed without any RPC, so nothing is judged
 
-Below a test stand the words of Go, with your own lines for a panic or a race. The first wrong step follows, with its rule and your own RPC, and then the place at which progress stops. The node n0 is your peer 0. If a test hangs, Ctrl-C tells where.
+Below a test are the words of Go, with your own lines for a panic or a race. The first wrong step follows, with its rule and your own RPC, and then a lead to where progress stops. A wrong step is proven, and a lead is not. The node n0 is your peer 0. If a test hangs, Ctrl-C tells where.
 
 The lab of 2026 is tested with -race, as its Makefile does. -race=false is faster.
 

@@ -16,7 +16,7 @@ use crate::{files, out};
 
 const AFTER_HELP: &str = "Faults, each followed by a time without one:
   split-vote  two candidates ask for votes at once
-  lag         a follower misses writes, stands for election, and then gets
+  lag         a follower misses writes, starts an election, and then gets
               a new leader
   cut         the leader stays in a minority, where clients still reach it
   one-vote, repeated-vote

@@ -70,7 +70,7 @@ impl Answer {
         } else if let Some(stall) = crate::check::stall(run) {
             let at = run.clock.text(stall.finding.at_us);
             sentences.extend(
-                [format!("Progress stops at {at}."), stall.text]
+                [format!("A lead, not proven: progress stops at {at}."), stall.text]
                     .into_iter()
                     .chain(failure),
             );

@@ -1,7 +1,7 @@
 //! Finds where progress stops. Most red tests break no rule: the cluster only gets no further.
 //!
 //! It looks at the last [`Phase`] of a run, in which no link changes and no node starts or stops. There it asks in order: is a
-//! majority connected; does somebody stand, win, replicate, commit, apply? The first step that fails is the answer.
+//! majority connected; does a node start an election, win, replicate, commit, apply? The first step that fails is the answer.
 //!
 //! A stall proves no bug, because a busy machine can cause one. So it enters no verdict.
 
@@ -113,7 +113,7 @@ pub(crate) fn without_writes(transcript: &Transcript, nodes: usize, end_us: u64)
     replication::serves_no_write(&phase, phase.leader().filter(|it| phase.has_lasted(*it))?)
 }
 
-/// Returns the first phase of a run in which nodes keep standing right after an append. A test can pass in spite of that.
+/// Returns the first phase of a run in which nodes keep starting elections right after an append. A test can pass in spite of that.
 pub(crate) fn needless_elections(transcript: &Transcript, nodes: usize) -> Option<Lead> {
     let (exchanges, all) = (phase::exchanges(transcript), Vec::from_iter(0..nodes));
     Phase::all(transcript, &exchanges, nodes, &all).find_map(|phase| election::ignores_appends(&phase))

@@ -278,7 +278,10 @@ fn a_stall_is_the_headline_and_the_view_begins_at_its_messages() {
         .unwrap();
     let shown = Shown::of(&mut Session::open(files, None, |_| ()).unwrap());
     assert!(
-        shown.report.headline.starts_with("Progress stops at"),
+        shown
+            .report
+            .headline
+            .starts_with("A lead, not proven: progress stops at"),
         "{:?}",
         shown.report
     );
@@ -294,4 +297,24 @@ fn a_stall_is_the_headline_and_the_view_begins_at_its_messages() {
     assert_eq!(cards[1], []);
     let vote = viewer::message_card::cards(r#"Ask {"LastLogTerm":1} → reply {"Success":false}"#);
     assert_eq!(vote[1].fields[0].2, cards[0][1].fields[1].2);
+}
+
+#[test]
+fn a_complaint_leads_to_the_instant_of_its_line() {
+    for zone in ["Z", "+0200", "-0330"] {
+        let line = |level: &str, time: &str, text: &str| {
+            let own = format!(r#"{{"level":"{level}","ts":"2031-03-04T{time}{zone}","msg":"{text}"}}"#);
+            format!("Mar 04 {} one etcd[7]: {own}\n", &time[..8])
+        };
+        let log = line("info", "10:00:01.250", "aaaaaaaaaaaaaaa1 became leader at term 5")
+            + &line("warn", "10:00:04.750", "slow fdatasync");
+        let mut files = Files::default();
+        files.add("n1.log", log.into_bytes()).unwrap();
+        let report = Shown::of(&mut Session::open(files, None, |_| ()).unwrap()).report;
+        let (_, _, (complaint, _)) = &report.complaints[0];
+        let event = report.details[0].source.as_ref().unwrap();
+        assert_eq!(complaint.place.line, event.place.line);
+        assert_eq!(complaint.place.at_us, event.place.at_us);
+        assert!(report.details[0].text.ends_with("at 10:00:04.750."), "{report:?}");
+    }
 }

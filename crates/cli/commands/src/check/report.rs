@@ -290,7 +290,11 @@ fn describe_faults(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) 
         );
     }
     if let Some(stall) = &judged.stall {
-        add("Where progress stops".to_owned(), &[&stall.text], Some(&stall.finding));
+        add(
+            "A lead, not proven: where progress stops".to_owned(),
+            &[&stall.text],
+            Some(&stall.finding),
+        );
     }
     for (number, event) in judged.failures().take(LEADERS_MAX).enumerate() {
         lines.extend((number == 0).then(|| "\nThe tester reports:".to_owned()));

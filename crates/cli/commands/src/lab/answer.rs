@@ -17,7 +17,7 @@ pub(super) enum Outcome {
     /// It has passed, but no RPC was recorded.
     Unseen,
     Ok,
-    /// It has passed, although a node stands without need.
+    /// It has passed, although a node starts elections without need.
     Stalls,
     /// It has passed, although Go has found a data race.
     Races,
@@ -69,7 +69,7 @@ impl<'a> Answer<'a> {
         }
     }
 
-    /// Returns the verdict, and below it Go's own words, the first wrong step, and where progress stops.
+    /// Returns the verdict, and below it Go's own words, the first wrong step, and a lead to where progress stops.
     pub(super) fn text(&self, suffix: &str) -> String {
         let test = self.test;
         let is_repeated = |why: &&String| test.go_reports.iter().any(|it| why.starts_with(&it.text));
@@ -98,7 +98,10 @@ impl<'a> Answer<'a> {
             (sentences, Vec::from_iter(it.evidence.iter().map(|it| &**it)))
         }));
         let is_needed = |stall: &&Lead| !stall.is_weak || self.mistake.is_none() && test.go_reports.is_empty();
-        parts.extend(test.stall.iter().filter(is_needed).map(of_lead));
+        for (mut sentences, evidence) in test.stall.iter().filter(is_needed).map(of_lead) {
+            sentences[0].insert_str(0, "a lead, not proven: ");
+            parts.push((sentences, evidence));
+        }
         if self.outcome() == Outcome::Red && test.stall.is_none() && test.go_reports.is_empty() {
             parts.push((
                 vec!["No RPC shows a wrong step, or a place at which progress stops.".to_owned()],

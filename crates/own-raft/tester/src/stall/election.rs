@@ -1,10 +1,9 @@
-//! Does somebody stand, win, and stay the leader?
+//! Does a node start an election, win it, and stay the leader?
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::phase::{Exchange, Leader, Phase};
 use super::{ATTEMPTS_MIN, Lead, OVERDUE_US, duration};
-use crate::fields::Rpc;
 use crate::transcript::name;
 
 /// No timer of a working Raft is so short, because the course allows only ten heartbeats a second.
@@ -70,7 +69,7 @@ pub(super) fn without_leader(phase: &Phase<'_>, first_term: u64) -> Option<Lead>
     }
     if all.is_empty() || phase.age(latest_us) >= 4 * OVERDUE_US {
         let text = format!(
-            "Nobody stands: no connected node has asked for a vote for {}. {} has a log that is new enough to win. Look at its election timer.",
+            "Nobody starts an election: no connected node has asked for a vote for {}. {} has a log that is new enough to win. Look at its election timer.",
             duration(phase.age(latest_us)),
             name(best)
         );
@@ -97,7 +96,7 @@ pub(super) fn without_leader(phase: &Phase<'_>, first_term: u64) -> Option<Lead>
             .exchanges()
             .rfind(|it| it.vote_term().is_some() && it.request.to == best && it.is_refused())?;
         let text = format!(
-            "The right node does not stand. {best} rightly refuses its vote to {}, whose log is behind. {best} could win, but never asks. A refused vote must not restart its timer.",
+            "The right node starts no election. {best} rightly refuses its vote to {}, whose log is behind. {best} could win, but never asks. A refused vote must not restart its timer.",
             name(refusal.request.from),
             best = name(best)
         );
@@ -121,7 +120,7 @@ fn wins_in_vain(phase: &Phase<'_>, all: &[Candidacy<'_>]) -> Option<Lead> {
     let (count, nodes, term) = (votes.len() + 1, phase.nodes, winner.term);
     let text = if stood_again {
         format!(
-            "Nobody wins: {node} gets {count} of {nodes} votes in term {term}, but has stood again before they arrive. Its timer is too short, or it does not restart when the node stands."
+            "Nobody wins: {node} gets {count} of {nodes} votes in term {term}, but starts another election before they arrive. Its timer is too short, or it does not restart with each election."
         )
     } else if won.len() > 1 || phase.age(decided_us) >= OVERDUE_US {
         format!(
@@ -175,7 +174,7 @@ fn loses(phase: &Phase<'_>, hopeful: &Candidacy<'_>, all: &[Candidacy<'_>]) -> L
         format!("Nobody wins: {node} asks for votes in term {term} again and again. Each election needs a new term.")
     } else if ties >= ATTEMPTS_MIN {
         format!(
-            "Nobody wins: in {ties} terms, several nodes stand at once. Each timer needs a new random length, from a wide range."
+            "Nobody wins: in {ties} terms, several nodes start an election at once. Each timer needs a new random length, from a wide range."
         )
     } else {
         format!(
@@ -211,7 +210,7 @@ struct Overthrow<'a> {
     leader: Leader,
     /// The first request for a vote in a later term.
     request: &'a Exchange<'a>,
-    /// The last append that had reached that candidate, and how long before.
+    /// The last append or snapshot that had reached that candidate, and how long before.
     heard: Option<(&'a Exchange<'a>, u64)>,
 }
 
@@ -225,20 +224,25 @@ impl Overthrow<'_> {
         let (node, leader) = (self.request.request.from, name(self.leader.node));
         let cause = match self.heard {
             _ if node == self.leader.node => {
-                format!("{leader} stands again while it leads. A leader needs no election timer.")
+                format!("{leader} starts an election while it leads. A leader needs no election timer.")
             }
+            Some((message, before_us)) if self.is_too_early() && message.is_snapshot() => format!(
+                "{} starts an election only {} after a snapshot of {leader} has reached it. A snapshot must restart its timer, as an append does.",
+                name(node),
+                duration(before_us)
+            ),
             Some((_, before_us)) if self.is_too_early() => format!(
-                "{} stands only {} after an append of {leader} has reached it. Each append of the leader must restart its timer, also a refused one.",
+                "{} starts an election only {} after an append of {leader} has reached it. Each append of the leader must restart its timer, also a refused one.",
                 name(node),
                 duration(before_us)
             ),
             Some((_, before_us)) => format!(
-                "{} stands after {} without an append of {leader}. Heartbeats must come much more often than timers run out.",
+                "{} starts an election after {} without a message of {leader}. Heartbeats must come much more often than timers run out.",
                 name(node),
                 duration(before_us)
             ),
             None => format!(
-                "{} stands before any append of {leader} has reached it. A new leader must send heartbeats at once, and a granted vote restarts the timer.",
+                "{} starts an election before any message of {leader} has reached it. A new leader must send heartbeats at once, and a granted vote restarts the timer.",
                 name(node)
             ),
         };
@@ -253,7 +257,7 @@ impl Overthrow<'_> {
             "No leader stays: {leaders} are elected one after another, without a crash or a change of the links in between. {cause}"
         );
         let text = Vec::from_iter([text].into_iter().chain(hint)).join(" ");
-        let evidence = self.heard.map(|(append, _)| append).into_iter().chain([self.request]);
+        let evidence = self.heard.map(|(message, _)| message).into_iter().chain([self.request]);
         Lead::at(node, self.request.at_us, text).with(evidence.map(Exchange::quote))
     }
 }
@@ -263,33 +267,35 @@ fn overthrows<'a>(phase: &Phase<'a>) -> (usize, Vec<Overthrow<'a>>) {
     let (mut all, mut leader, mut count) = (Vec::new(), None::<Leader>, 0);
     let (mut heard, mut highest): (BTreeMap<usize, Vec<&Exchange<'_>>>, _) = (BTreeMap::new(), None);
     for exchange in phase.exchanges() {
-        match &exchange.request.rpc {
-            Rpc::Append(append) => {
-                if Some(append.term) > highest {
-                    (highest, count, heard) = (Some(append.term), count + 1, BTreeMap::new());
-                    leader = Some(Leader {
-                        node: exchange.request.from,
-                        term: append.term,
-                        since_us: exchange.at_us,
-                    });
+        match exchange.led_term {
+            Some(term) => {
+                let node = exchange.request.from;
+                if Some(term) > highest {
+                    highest = Some(term);
+                    count += 1;
+                    heard.clear();
+                    let since_us = exchange.at_us;
+                    leader = Some(Leader { node, term, since_us });
                 }
-                if Some(append.term) == highest {
+                if leader.is_some_and(|leader| (leader.node, leader.term) == (node, term)) {
                     heard.entry(exchange.request.to).or_default().push(exchange);
                 }
             }
-            _ => {
+            None => {
                 let Some(leader) = leader.take_if(|it| exchange.vote_term() > Some(it.term)) else {
                     continue;
                 };
-                // A reply in a later term shows that the node had already stood.
-                let is_heeded = |it: &&Exchange<'_>| it.answer().is_some_and(|(term, _)| term <= leader.term);
-                let appends = heard
+                // A reply in a later term shows that the node had already started its election.
+                let is_heeded = |message: &&Exchange<'_>| {
+                    message.reply.is_some() && message.answer().is_none_or(|(term, _)| term <= leader.term)
+                };
+                let messages = heard
                     .get(&exchange.request.from)
                     .into_iter()
                     .flatten()
                     .copied()
                     .filter(is_heeded);
-                let before = appends.filter_map(|it| Some((it, exchange.at_us.checked_sub(it.arrived_us?)?)));
+                let before = messages.filter_map(|it| Some((it, exchange.at_us.checked_sub(it.arrived_us?)?)));
                 all.push(Overthrow {
                     leader,
                     request: exchange,

@@ -20,6 +20,8 @@ pub(super) struct Exchange<'a> {
     pub(super) reply: Option<&'a Sent>,
     /// When the reply has reached the sender of the request.
     pub(super) returned_us: Option<u64>,
+    /// The term that the sender leads, if the request is an append or a snapshot.
+    pub(super) led_term: Option<u64>,
 }
 
 impl<'a> Exchange<'a> {
@@ -74,6 +76,8 @@ pub(super) fn exchanges(transcript: &Transcript) -> Vec<Exchange<'_>> {
     let mut all: Vec<Exchange<'_>> = Vec::new();
     // The exchange of each message by its position, and of each delivered request by its link and its id.
     let (mut of_message, mut unanswered) = (HashMap::new(), HashMap::new());
+    // The fields of a snapshot are not read, so it takes the term of its sender's latest request.
+    let mut terms = HashMap::new();
     for (position, (at_us, item)) in transcript.iter().enumerate() {
         match item {
             Item::Sent(sent) if sent.is_after_crash || sent.from == sent.to || sent.rpc == Rpc::Forwarded => {}
@@ -86,14 +90,20 @@ pub(super) fn exchanges(transcript: &Transcript) -> Vec<Exchange<'_>> {
             }
             Item::Sent(request) => {
                 of_message.insert(position, all.len());
-                all.push(Exchange {
+                let mut exchange = Exchange {
                     position,
                     at_us: *at_us,
                     request,
                     arrived_us: None,
                     reply: None,
                     returned_us: None,
-                });
+                    led_term: None,
+                };
+                let latest = terms.entry(request.from).or_default();
+                let own = exchange.append().map(|append| append.term);
+                *latest = own.or(exchange.vote_term()).max(*latest);
+                exchange.led_term = if exchange.is_snapshot() { *latest } else { own };
+                all.push(exchange);
             }
             Item::Delivered(message) => {
                 let Some(&number) = of_message.get(message) else {
@@ -114,12 +124,12 @@ pub(super) fn exchanges(transcript: &Transcript) -> Vec<Exchange<'_>> {
     all
 }
 
-/// A node that has sent appends in a term.
+/// A node that has sent appends or snapshots in a term.
 #[derive(Clone, Copy)]
 pub(super) struct Leader {
     pub(super) node: usize,
     pub(super) term: u64,
-    /// The time of its first append in the phase.
+    /// The time of the first of them in the phase.
     pub(super) since_us: u64,
 }
 
@@ -227,13 +237,13 @@ impl<'a> Phase<'a> {
     pub(super) fn leaders(&self) -> Vec<Leader> {
         let mut leaders: Vec<Leader> = Vec::new();
         for exchange in self.exchanges() {
-            if let Some(append) = exchange
-                .append()
-                .filter(|it| leaders.last().is_none_or(|last| last.term < it.term))
+            if let Some(term) = exchange
+                .led_term
+                .filter(|term| leaders.last().is_none_or(|last| last.term < *term))
             {
                 leaders.push(Leader {
                     node: exchange.request.from,
-                    term: append.term,
+                    term,
                     since_us: exchange.at_us,
                 });
             }
@@ -256,6 +266,11 @@ impl<'a> Phase<'a> {
                 && connected.contains(&it.request.to)
                 && it.append().is_some_and(|it| it.term == leader.term)
         })
+    }
+
+    /// Reports whether any append since the start of the run is of this kind.
+    pub(super) fn has_had(&self, is_such: impl Fn(&Append) -> bool) -> bool {
+        self.so_far.iter().filter_map(Exchange::append).any(is_such)
     }
 
     /// Reports whether a leader has had the time for all of its work.

@@ -45,7 +45,12 @@ pub(super) fn serves_no_write(phase: &Phase<'_>, leader: Leader) -> Option<Lead>
             .and_then(|it| it.entries.as_ref())
             .is_some_and(Vec::is_empty)
     };
-    let text = if phase.appends(leader).all(is_empty) {
+    let sends_no_entry = phase.appends(leader).all(is_empty);
+    let text = if sends_no_entry && phase.has_had(has_entries) {
+        format!(
+            "Replication stops: clients write, but the appends of {node} no longer have entries. Look at whether it logs their calls, and at which entries an append gets."
+        )
+    } else if sends_no_entry {
         format!(
             "Nothing is replicated: clients write, but no append of {node} has an entry. Look at whether it logs their calls, and at which entries an append gets."
         )
@@ -129,12 +134,9 @@ impl<'a, 'b> Office<'a, 'b> {
 
     /// Returns the appends and the snapshots for a follower.
     fn messages_to(&self, follower: usize) -> impl DoubleEndedIterator<Item = &'a Exchange<'a>> {
-        let Leader { node, term, since_us } = self.leader;
-        self.phase.exchanges().filter(move |it| {
-            let is_current = it
-                .append()
-                .map_or(it.is_snapshot() && it.at_us >= since_us, |it| it.term == term);
-            (it.request.from, it.request.to) == (node, follower) && is_current
+        let Leader { node, term, .. } = self.leader;
+        self.phase.exchanges().filter(move |exchange| {
+            (exchange.request.from, exchange.request.to) == (node, follower) && exchange.led_term == Some(term)
         })
     }
 
@@ -154,7 +156,7 @@ impl<'a, 'b> Office<'a, 'b> {
         let last = self.messages_to(follower).next_back();
         let since_us = last.map_or(self.leader.since_us, |it| it.at_us);
         let text = format!(
-            "Nothing is replicated: {} leads term {}, but has sent nothing to {} for {}. A leader must send heartbeats, and not wait for a lost reply.",
+            "Replication stops: {} leads term {}, but has sent nothing to {} for {}. A leader must send heartbeats, and not wait for a lost reply.",
             name(self.leader.node),
             self.leader.term,
             name(follower),
@@ -231,23 +233,30 @@ impl<'a, 'b> Office<'a, 'b> {
                 && self.is_overdue(*at_us)
                 && matches!(word, Word::Start { leads: true, term, .. } if *term as u64 == self.leader.term)
         };
-        let (at_us, _, word @ Word::Start { command, .. }) = self.phase.words().rfind(is_taken)? else {
+        let (at_us, _, word @ Word::Start { command, index, .. }) = self.phase.words().rfind(is_taken)? else {
             return None;
         };
         let may_have_it = |it: &Exchange<'_>| {
             let entries = it.append().and_then(|append| append.entries.as_ref());
+            // A program may encode its commands, so an entry at the command's index counts, too.
+            let is_own =
+                |end: Position| end.term == self.leader.term && i64::try_from(end.index).is_ok_and(|end| end >= *index);
             entries.is_none_or(|all| {
                 all.iter()
                     .any(|entry| entry.command.as_ref().is_none_or(|it| it == command))
+                    || !all.is_empty() && self.end(it).is_some_and(is_own)
             })
         };
+        let mut sent = self.phase.exchanges().filter(|exchange| {
+            exchange.request.from == self.leader.node
+                && exchange.append().is_some_and(|append| append.term == self.leader.term)
+        });
         let last = self.phase.appends(self.leader).next_back()?;
         let text = format!(
-            "Nothing is replicated: {} has taken a command, but no append has it. Look at what Start stores, and at which entries an append gets.",
+            "Replication stops: {} has taken a command, but no append has it. Look at what Start stores, and at which entries an append gets.",
             name(self.leader.node)
         );
-        (!self.phase.appends(self.leader).any(may_have_it))
-            .then(|| self.lead(at_us, text).with([word.to_string(), last.quote()]))
+        (!sent.any(may_have_it)).then(|| self.lead(at_us, text).with([word.to_string(), last.quote()]))
     }
 
     /// Finds a follower that never gets an entry which the leader has sent to another.
@@ -291,10 +300,16 @@ impl<'a, 'b> Office<'a, 'b> {
             end.index,
             ends.iter().filter(|(it, _)| it.index >= end.index).count() + 1,
         );
-        let text = format!(
-            "Nothing is committed: {count} of {} nodes have entry {index}, but the appends of {node} still have the commit index {commit}. Look at matchIndex, and at how it counts a majority.",
-            self.phase.nodes
-        );
+        let nodes = self.phase.nodes;
+        let text = if self.phase.has_had(|append| self.numbering.commit(append) > Some(0)) {
+            format!(
+                "Committing stops: {count} of {nodes} nodes have entry {index}, but the appends of {node} still have the commit index {commit}. Look at matchIndex, and at how it counts a majority."
+            )
+        } else {
+            format!(
+                "Nothing is committed: {count} of {nodes} nodes have entry {index}, but the appends of {node} still have the commit index {commit}. Look at matchIndex, and at how it counts a majority."
+            )
+        };
         // An entry of an earlier term rightly waits for one of this term.
         (commit < index && end.term == self.leader.term).then(|| {
             self.lead(deciding.returned_us.unwrap_or(deciding.at_us), text)

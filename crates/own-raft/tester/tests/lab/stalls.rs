@@ -37,16 +37,16 @@ type Case = (fn(&mut Tap), &'static str, Option<u64>);
 #[rustfmt::skip]
 const CASES: [Case; 26] = [
     (|tap| { (1..3).for_each(|part| tap.add(part, "crash", json!({}))); tap.wait(3_000) }, "No majority is connected: only 1 of 3", Some(0)),
-    (|tap| tap.wait(3_000), "Nobody stands", None),
+    (|tap| tap.wait(3_000), "Nobody starts an election", None),
     (|tap| { tap.stand(0, 1, true); tap.ask((1, 0), 2, true); tap.wait(100); tap.add(0, "state", json!({ "term": 1, "on": true })) }, "still says that it leads term 1", Some(0)),
     (|tap| tap.lead(|tap, _| tap.call((0, 1), "AppendEntries", json!({ "Term": 0 }), Some(json!({ "Term": 1, "Success": false })))), "an append with the term 0", Some(0)),
     (|tap| { tap.apply(1); tap.add(1, "crash", json!({})) }, "has never saved its state", Some(1)),
     (|tap| tap.each_term(|tap, term| tap.stand(0, term, true)), "has 3 of 3 votes in term 9, but sends no append", Some(0)),
     (|tap| tap.each_term(|tap, term| tap.stand(0, term, false)), "although no message shows a better log or another vote", Some(1)),
-    (|tap| tap.each_term(|tap, term| (0..3).for_each(|part| tap.stand(part, term, false))), "in 9 terms, several nodes stand at once", None),
+    (|tap| tap.each_term(|tap, term| (0..3).for_each(|part| tap.stand(part, term, false))), "in 9 terms, several nodes start an election at once", None),
     (|tap| tap.each_term(|tap, _| (0..3).for_each(|part| tap.stand(part, 1, false))), "Each election needs a new term", None),
     (|tap| take_turns(tap, 40), "only 40 ms after an append", Some(2)),
-    (|tap| take_turns(tap, 400), "after 400 ms without an append", Some(2)),
+    (|tap| take_turns(tap, 400), "after 400 ms without a message", Some(2)),
     (|tap| { tap.add(2, "crash", json!({})); (1..7).for_each(|term| { tap.ask((term % 2, 1 - term % 2), term, true); tap.call((term % 2, 1 - term % 2), "AppendEntries", json!({ "Term": term }), Some(json!({ "Term": term, "Success": true }))); tap.wait(400) }) }, "no heartbeat may wait for it", Some(0)),
     (|tap| tap.lead(|tap, _| { tap.add(0, "command", json!({ "body": 101, "index": -1, "term": 1, "on": true })); heartbeats(tap) }), "says that it leads, but returns index -1", Some(0)),
     (|tap| tap.lead(|tap, round| { if round == 0 { tap.add(0, "command", json!({ "body": 101, "index": 1, "term": -1, "on": true })) } copy(tap, round, 1); if round == 1 { (0..3).for_each(|part| tap.apply(part)) } }), "returns the term -1", Some(0)),
@@ -117,4 +117,102 @@ fn a_panic_soon_after_a_restart_names_that_restart() {
         let names = |it: &tester::Lead| it.node() == Some(node) && it.text.contains("snapshot up to index 9");
         assert_eq!(stall.as_ref().map(names), is_named.then_some(true), "{stall:?}");
     }
+}
+
+fn snapshot(tap: &mut Tap, link: (u64, u64), term: u64) {
+    let request = json!({ "Term": term, "LastIncludedIndex": 9 });
+    tap.call(link, "InstallSnapshot", request, Some(json!({ "Term": term })));
+}
+
+#[test]
+fn a_snapshot_counts_as_a_message_of_the_leader() {
+    // The parts to which each leader sends one append before its snapshots.
+    let appended: [&[u64]; 3] = [&[], &[2], &[1, 2]];
+    for (first, appended) in (0..3).flat_map(|first| appended.map(|parts| (first, parts))) {
+        for (pause_ms, words) in [
+            (50, "only 50 ms after a snapshot"),
+            (400, "after 400 ms without a message"),
+        ] {
+            let mut tap = Tap::new(first);
+            for term in 1..7 {
+                let link = |other: u64| ((term - 1) % 3, (term - 1 + other) % 3);
+                tap.stand((term - 1) % 3, term, true);
+                // A run without any append may only have other names for its fields.
+                for other in if term == 1 { &[1, 2] } else { appended } {
+                    let reply = json!({ "Term": term, "Success": true });
+                    tap.call(link(*other), "AppendEntries", json!({ "Term": term }), Some(reply));
+                }
+                for _ in 0..400 / pause_ms {
+                    snapshot(&mut tap, link(1), term);
+                    tap.wait(pause_ms);
+                }
+            }
+            let text = tap.stall("FAIL").expect(words).text;
+            assert!(text.contains(words), "{appended:?}: {text}");
+            assert_eq!(text.contains("Heartbeats must"), pause_ms == 400, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_leader_that_sends_only_snapshots_leads() {
+    let mut tap = Tap::new(0);
+    tap.stand(0, 1, true);
+    heartbeats(&mut tap);
+    tap.stand(0, 2, true);
+    for _ in 0..30 {
+        (1..3).for_each(|to| snapshot(&mut tap, (0, to), 2));
+        tap.wait(100);
+    }
+    let text = tap.stall("FAIL").unwrap().text;
+    assert!(text.contains("has sent 30 snapshots"), "{text}");
+}
+
+#[test]
+fn no_stall_denies_the_work_that_was_done_before_it() {
+    let takes_second: fn(&mut Tap) = |tap| {
+        tap.add(0, "command", json!({ "body": 102, "index": 2, "term": 1, "on": true }));
+    };
+    type Round = fn(&mut Tap);
+    let endings: [(Round, Round, &str); 4] = [
+        (|_| {}, |_| {}, "has sent nothing to"),
+        (|_| {}, |tap| tap.append(1, (1, 1), 1, YES), "has sent nothing to"),
+        (takes_second, |tap| copy(tap, 1, 1), "but no append has it"),
+        (
+            takes_second,
+            |tap| (1..3).for_each(|to| tap.append(to, (1, 2), 1, YES)),
+            "still have the commit index 1",
+        ),
+    ];
+    for (first, (once, then, words)) in (0..3).flat_map(|first| endings.map(|ending| (first, ending))) {
+        let mut tap = Tap::new(first);
+        tap.lead(|tap, round| {
+            match round {
+                0 => tap.start(true),
+                2 => (0..3).for_each(|part| tap.apply(part)),
+                5 => once(tap),
+                _ => {}
+            }
+            if round < 5 { copy(tap, round, 1) } else { then(tap) }
+        });
+        let text = tap.stall("FAIL").expect(words).text;
+        assert!(text.contains(words) && !text.contains("Nothing is"), "{text}");
+    }
+}
+
+#[test]
+fn a_command_that_is_encoded_in_its_entry_counts_as_sent() {
+    let mut tap = Tap::new(0);
+    tap.lead(|tap, round| {
+        if round == 0 {
+            tap.add(
+                0,
+                "command",
+                json!({ "body": "plain", "index": 1, "term": 1, "on": true }),
+            );
+        }
+        copy(tap, round, 0);
+    });
+    let text = tap.stall("FAIL").unwrap().text;
+    assert!(text.starts_with("Nothing is committed"), "{text}");
 }

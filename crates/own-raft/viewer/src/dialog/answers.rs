@@ -38,7 +38,10 @@ pub(super) fn show(report: &Report) {
         (!report.failures.is_empty()).then(|| section("The tester reports", [failures])),
         (!report.guarantees.is_empty()).then(|| section("Guarantees, in what these files show", [guarantees])),
     ];
-    let stall = report.stall.as_ref().map(|it| step("Where progress stops", "li", it));
+    let stall = report
+        .stall
+        .as_ref()
+        .map(|it| step("Where progress stops: a lead, not proven", "li", it));
     let wrong_step = report
         .wrong_step
         .as_ref()

@@ -52,8 +52,7 @@ pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
                 let votes = votes.remove(&(node, term)).unwrap_or_default();
                 if is_readable && let Some(mut step) = count(history, position, node, term, &votes) {
                     if !stood.contains(&(node, term)) {
-                        step.text +=
-                            " It has not stood in this term, so it may be a deposed leader that goes on sending.";
+                        step.text += " It has started no election in this term, so it may be a deposed leader that goes on sending.";
                     }
                     return Some(step);
                 }
