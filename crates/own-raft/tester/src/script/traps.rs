@@ -235,10 +235,15 @@ impl Stage<'_, '_> {
         let cut = absent
             .map(|node| format!("{} is cut off, and ", name(node)))
             .unwrap_or_default();
+        let mut has_asked = false;
         self.begin(
-            &format!("{cut}only {} can ask for votes and send appends", name(heir)),
+            &format!("{cut}only {} can ask for votes and send entries", name(heir)),
             move |sent| {
-                let is_rival = sent.from != heir && (is_request_for_vote(sent) || append_in(sent).is_some());
+                has_asked |= sent.from == heir && is_request_for_vote(sent);
+                // Heartbeats keep the others in their term until the heir asks. Otherwise they may stay ahead of it for many terms.
+                let is_stopped = has_asked || sent.to == heir || has_entries(sent);
+                let is_rival =
+                    sent.from != heir && (is_request_for_vote(sent) || append_in(sent).is_some() && is_stopped);
                 drop_if(is_rival || absent.is_some_and(|node| touches(sent, node)))
             },
         );
