@@ -27,8 +27,10 @@ pub(super) struct Times<'a> {
     pub(super) is_newest_first: bool,
     /// Under journald, some lines can have only a month and a day.
     year: Option<i32>,
-    /// What the latest line with two times has shown.
+    /// What a recent line with two times has shown.
     prefix: Option<Prefix>,
+    /// A later such line. Reading a time is slow, so its prefix is read only when another line needs it.
+    unread: Option<(&'a str, Written)>,
     /// The time of the latest line that had one.
     pub(super) latest: Option<Timestamp>,
 }
@@ -55,6 +57,7 @@ impl<'a> Times<'a> {
             is_newest_first: rises < 0,
             year: timed.iter().find_map(|(_, own)| own.time.year()),
             prefix: None,
+            unread: None,
             latest: None,
         };
         let prefixes = Vec::from_iter(timed.iter().filter_map(|(text, own)| times.prefix_of(text, *own)));
@@ -71,10 +74,13 @@ impl<'a> Times<'a> {
     }
 
     /// Returns the time of a line, if it has one. `phrase` is the position of its known phrase.
-    pub(super) fn of_line(&mut self, number: u32, text: &str, phrase: Option<usize>) -> Option<Timestamp> {
+    pub(super) fn of_line(&mut self, number: u32, text: &'a str, phrase: Option<usize>) -> Option<Timestamp> {
         let mut written = phrase.map_or_else(|| written_in(text), |at| timestamp::innermost(text, at))?;
-        if self.prefix.is_some() {
-            self.prefix = self.prefix_of(text, written).or(self.prefix);
+        if self.prefix.is_some_and(|prefix| prefix.form != written.form) {
+            self.unread = Some((text, written));
+        } else if self.prefix.is_some() {
+            let mut recent = [Some((text, written)), self.unread.take()].into_iter().flatten();
+            self.prefix = recent.find_map(|(text, own)| self.prefix_of(text, own)).or(self.prefix);
         } else if number == 1
             && let Some(below) = self.file.line(2).and_then(written_in)
         {

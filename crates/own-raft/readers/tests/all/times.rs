@@ -225,3 +225,15 @@ fn a_complaint_in_a_log_that_patterns_read_has_the_time_of_its_line() {
     assert_eq!(run.complaints[0].level, Level::Warning);
     assert_eq!(times_of(&run, 2).len(), 1);
 }
+
+#[test]
+fn a_panic_has_its_time_after_the_prefix_has_changed_to_summer_time() {
+    let line = |local: &str, utc: &str| {
+        format!(
+            "Mar 30 {local} one unit[7]: 2031-03-30 {utc}.000000 I | raft: aaaaaaaaaaaaaaa1 became leader at term 5\n"
+        )
+    };
+    let log =
+        line("01:59:00", "00:59:00") + &line("03:01:00", "01:01:00") + "Mar 30 03:02:00 one unit[7]: panic: no room\n";
+    assert_eq!(times_of(&run_of(&[("own.log", log)]), 3)[0].0, "01:02:00.000");
+}
