@@ -79,10 +79,10 @@ pub(crate) enum Command {
     /// Shows the page with five nodes in the browser, or with a saved run
     Open(open::Open),
     /// Starts all nodes of a cluster as processes of this machine, and the page for them
-    Cluster(servers::ClusterArgs),
+    Cluster(servers::cluster::ClusterArgs),
     /// Sends operations to a cluster, or lists and changes its members
     Client(client::Client),
-    /// Writes cluster.toml for nodes on several machines or in containers
+    /// Writes cluster.toml for nodes that you start one by one, on any machines
     Configure(configure::Configure),
     /// Runs one node of a cluster, or joins a cluster with a new node
     Node(servers::Node),

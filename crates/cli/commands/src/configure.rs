@@ -1,4 +1,4 @@
-//! `ftq configure`: writes `cluster.toml` for nodes on several machines or in containers.
+//! `ftq configure`: writes `cluster.toml` for nodes that a person starts one by one.
 
 use std::path::{Path, PathBuf};
 
@@ -7,11 +7,26 @@ use server::config::{ClusterConfig, Member, StorageKind};
 use crate::exit::Exit;
 use crate::{cluster_file, out, servers};
 
-const EXAMPLE: &str = "Example:
-  ftq configure one two three
+const EXAMPLE: &str = "Examples:
+  ftq configure 127.0.0.1:7101 127.0.0.1:7102 127.0.0.1:7103
+  ftq node --id 1     and likewise 2 and 3, each in its own terminal
 
-Then copy cluster.toml to each machine, and start node 1 on the machine `one`:
-  ftq node --config cluster.toml --id 1 --listen 0.0.0.0";
+The elections of the Raft paper, in which a lone node raises its term:
+  ftq configure --paper 127.0.0.1:7101 127.0.0.1:7102 127.0.0.1:7103
+  ftq node --id 1
+
+For three machines, copy cluster.toml to each, and start its node there:
+  ftq configure one two three
+  ftq node --id 1 --listen 0.0.0.0";
+
+/// The section of `cluster.toml` that `--paper` adds.
+const PAPER: &str = "
+# Elections as in the Raft paper. A node whose disk was wiped votes at once, which can lose acknowledged items.
+[extensions]
+pre_vote = false
+check_quorum = false
+rejoin_as_learner = false
+";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLE)]
@@ -26,6 +41,11 @@ pub(crate) struct Configure {
     /// memory  no files: a node that restarts has forgotten everything
     #[arg(long, value_name = "sqlite|log|memory", verbatim_doc_comment)]
     storage: Option<StorageKind>,
+    /// Elects as the Raft paper does, which is unsafe if a disk is wiped
+    ///
+    /// It switches pre_vote, check_quorum and rejoin_as_learner off, in the section `[extensions]`.
+    #[arg(long)]
+    paper: bool,
     /// The file to write
     ///
     /// A file that already lists the same nodes stays as it is. Other files are refused.
@@ -43,6 +63,14 @@ pub(crate) fn configure(args: &Configure) -> Result<Exit, String> {
     if file.exists() {
         let existing = read()?;
         servers::check_storage(file, &existing, args.storage, "--config")?;
+        let features = existing.features;
+        if args.paper && (features.pre_vote || features.check_quorum || features.rejoin_as_learner) {
+            return Err(format!(
+                "{} exists, and does not elect as the paper does. Run this command in an empty folder, or stop all nodes and put this into the file:\n{}",
+                file.display(),
+                PAPER.trim()
+            ));
+        }
         let existing = existing.nodes.into_iter().map(|node| (node.host, node.port));
         if !existing.eq(args.addresses.iter().cloned()) {
             return Err(format!(
@@ -56,7 +84,8 @@ pub(crate) fn configure(args: &Configure) -> Result<Exit, String> {
     if let Some(folder) = file.parent() {
         std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     }
-    servers::create_config(file, &args.addresses, args.storage.unwrap_or_default())?;
+    let text = servers::new_config_text(&args.addresses, args.storage.unwrap_or_default())?;
+    servers::write_config(file, &(text + if args.paper { PAPER } else { "" }))?;
     // The new file can have an impossible value, such as a wrong host.
     let config = read().inspect_err(|_| drop(std::fs::remove_file(file)))?;
     out::print(&format!(

@@ -3,12 +3,19 @@
 use std::path::PathBuf;
 
 use server::controller;
+use server::output::{self, Log};
 
 use crate::cluster_file::ClusterFile;
 use crate::exit::Exit;
 use crate::signals;
 
+const EXAMPLE: &str = "Example, in the sources of FTQueue:
+  docker-compose --file deploy/compose.yaml --profile controller up
+
+This starts the nodes, the page and the controller as containers. Without containers, `ftq cluster` restarts nodes for the page.";
+
 #[derive(Debug, clap::Args)]
+#[command(after_help = EXAMPLE)]
 pub(crate) struct Controller {
     #[command(flatten)]
     config: ClusterFile,
@@ -25,6 +32,7 @@ pub(crate) struct Controller {
 /// The engine does not answer, or this process does not run in a container of a Compose project.
 pub(crate) fn controller(args: &Controller) -> Result<Exit, String> {
     signals::exit_on_signal()?;
+    output::start(Log::Text)?;
     args.config.check_exists()?;
     controller::serve(&args.config.file, &args.engine).map(|()| Exit::Clean)
 }

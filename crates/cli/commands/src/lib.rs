@@ -53,6 +53,7 @@ use std::process::ExitCode;
 use clap::error::ErrorKind;
 use clap::{CommandFactory, FromArgMatches};
 use serde_json::json;
+use server::output;
 
 use args::{Args, Command};
 use exit::Exit;
@@ -107,7 +108,7 @@ fn run_command(build: &Build) -> ExitCode {
         Command::Health(args) => servers::health(&args),
         Command::Controller(args) => controller::controller(&args),
         Command::Front(args) => servers::front(&args),
-        Command::Cluster(args) => servers::cluster(&args, build.page),
+        Command::Cluster(args) => servers::cluster::cluster(&args, build.page),
         Command::Page(args) => servers::page(&args, build.page),
         Command::Client(args) => client::client(&args),
         Command::Store(args) => store::store(&args),
@@ -118,6 +119,9 @@ fn run_command(build: &Build) -> ExitCode {
         Command::Completions(args) => manual::completions(&args, Args::command()),
         Command::Man => manual::man(Args::command().version(build.version)),
     };
+    if ended.is_ok() {
+        output::finish();
+    }
     match ended {
         Ok(Exit::Clean) => ExitCode::SUCCESS,
         Ok(Exit::Violation) => ExitCode::from(1),
@@ -157,7 +161,7 @@ fn print_help_or_error(message: &clap::Error, in_json: bool) -> ExitCode {
 
 /// Reports an error. Returns exit code 2.
 fn fail(why: &str, in_json: bool) -> ExitCode {
-    out::warn(why);
+    output::finish_with_error(why);
     if in_json {
         print_json_error(why);
     }

@@ -1,13 +1,15 @@
 //! Prints results on standard output, and messages for people on standard error.
 //!
-//! Unlike the macros of the standard library, these functions do not panic if nobody reads the output or a disk is full.
+//! Unlike the macros of the standard library, these functions do not panic if nobody reads the output or a disk is full. In a server, [`announce`] and
+//! [`warn`] do not wait for the reader either.
 
-use std::io::{self, ErrorKind, Write, stderr, stdout};
+use std::io::{self, ErrorKind, Write, stdout};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_core::Duration;
 use serde_json::{Number, Value, json};
+pub(crate) use server::output::{announce, warn};
 use sim::check::Violation;
 
 /// The largest whole number that no reader of JSON rounds.
@@ -35,26 +37,6 @@ pub(crate) fn deliver(text: &str) -> Result<(), String> {
 fn write(text: &str) -> io::Result<()> {
     let mut out = stdout().lock();
     out.write_all(text.as_bytes()).and_then(|()| out.flush())
-}
-
-/// Prints a message of a server on standard output, for people. A server must not end because nobody can read it, so errors are ignored: its terminal may have
-/// been closed, or the disk of its log may be full.
-pub(crate) fn announce(text: &str) {
-    let _ = print(text);
-}
-
-/// Standard error, for the log of a server. Writes always succeed, as with [`announce()`]. `tracing` would panic after a failed one.
-pub(crate) struct ServerLog;
-
-impl Write for ServerLog {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let _ = stderr().write_all(bytes);
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }
 
 /// Converts the result of a write to standard output. A closed pipe is no error.
@@ -123,12 +105,6 @@ pub(crate) fn quoted(path: &Path) -> String {
         path.into_owned()
     };
     os::quote(&path)
-}
-
-/// Prints a line for people on standard error.
-pub(crate) fn warn(text: &str) {
-    // If standard error is closed, nothing else is left to report that.
-    let _ = writeln!(stderr(), "ftq: {text}");
 }
 
 fn large_numbers_to_text(value: &mut Value) {

@@ -1,30 +1,29 @@
-//! The commands that run servers: `ftq node`, `cluster`, `page`, `front` and `health`.
+//! The commands that run servers: `ftq node`, `page`, `front` and `health`, and [`cluster`].
 
+pub(crate) mod cluster;
 mod ports;
 
 use std::io::Write as _;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{env, fs, thread};
 
 use raft_core::{MEMBERS_MAX, NodeId, PRIORITY_MAX, Standing};
-use server::address_book::AddressBook;
-use server::cluster_client::{self, ClusterClient, ClusterEvent};
 use server::config::{self, ClusterConfig, StorageKind};
-use server::join::{self, Join};
+use server::join::Join;
+use server::output::{self, Log};
 use server::page_server::{self, Nodes, RemoteStart};
 use server::process::{self, PlannedStop, Supervised};
 use server::shutdown::Shutdown;
 use server::supervisor::Supervisor;
-use server::{front, probe, system};
+use server::{cluster_client, front, probe, system};
 
 use crate::cluster_file::{self, ClusterFile, Contacts, DataFolder};
-use crate::cluster_run::ClusterRun;
 use crate::exit::Exit;
 use crate::signals::{self, Signals};
-use crate::{folder_lock, out, page_files};
+use crate::{out, page_files};
 
 /// The interval at which a command checks for signals and ended nodes.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -32,12 +31,21 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const MORE_PORTS: usize = 100;
 
 const NODE_EXAMPLES: &str = "Examples:
-  ftq node --id 1             reachable from this machine only
+  ftq configure 127.0.0.1:7101 127.0.0.1:7102 127.0.0.1:7103
+  ftq node --id 1             and 2 and 3, each in its own terminal
+
+The elections of the Raft paper, in which a lone node raises its term:
+  ftq configure --paper 127.0.0.1:7101 127.0.0.1:7102 127.0.0.1:7103
+  ftq node --id 1
+
+Other machines, and further nodes:
   ftq node --config cluster.toml --id 1 --listen 0.0.0.0
   ftq node --join 127.0.0.1   a further node for the cluster of this machine
   ftq node --join one --secret-file secret --listen 0.0.0.0
   ftq node --id 4 --join one --advertise new-host --listen 0.0.0.0
                               moves a member to another address
+
+A node prints each change of its role, term or leader. It keeps its state in state/node-1.json and at /health/state, and its events in debug/node-1.log.
 
 A join that was interrupted continues with the same command.
 A node that has joined starts again with the same command, or without --join.
@@ -114,11 +122,16 @@ pub(crate) fn node(args: &Node) -> Result<Exit, String> {
     let stop = PlannedStop::default();
     let planned = stop.clone();
     signals::prepare_and_exit_on_signal(move || planned.finish())?;
+    output::start(if args.log_format == "json" {
+        Log::Json
+    } else {
+        Log::Text
+    })?;
     if args.join.is_none() {
-        args.config.check_exists()?;
+        let exists = args.config.check_exists();
+        exists.map_err(|why| format!("{why}. To start nodes one by one, begin with `ftq configure --help`"))?;
     }
     let id = args.which.id()?;
-    start_log(args.log_format == "json");
     let options = process::Options {
         config: args.config.file.clone(),
         data: args.data.folder.clone(),
@@ -146,18 +159,6 @@ pub(crate) fn node(args: &Node) -> Result<Exit, String> {
     process::run(&options, &stop).map(|()| Exit::Clean)
 }
 
-/// Sends the log of a server to standard error.
-fn start_log(is_json: bool) {
-    let log = tracing_subscriber::fmt()
-        .with_writer(|| out::ServerLog)
-        .with_target(false);
-    if is_json {
-        log.json().init();
-    } else {
-        log.with_ansi(false).init();
-    }
-}
-
 /// The flags that select one node.
 #[derive(Debug, clap::Args)]
 struct WhichNode {
@@ -183,7 +184,13 @@ impl WhichNode {
     }
 }
 
+const HEALTH_EXAMPLES: &str = "Example:
+  ftq health --id 1 --ready
+
+It prints `ok`, or else the reason, with exit code 2. /health/state at the address of a node has its role and its term.";
+
 #[derive(Debug, clap::Args)]
+#[command(after_help = HEALTH_EXAMPLES)]
 pub(crate) struct Health {
     #[command(flatten)]
     config: ClusterFile,
@@ -206,7 +213,18 @@ pub(crate) fn health(args: &Health) -> Result<Exit, String> {
         (Some(id), _) | (None, &[id]) => id,
         _ => return Err("name the node with --id N".to_owned()),
     };
-    cluster_client::check_node(&config, id).map_err(|why| format!("{id} does not accept clients: {why}"))?;
+    cluster_client::check_node(&config, id).map_err(|why| {
+        let data = args
+            .data
+            .folder
+            .as_deref()
+            .map(|folder| format!(" --data {}", out::quoted(folder)));
+        format!(
+            "{id} does not accept clients: {why}. If it does not run, start it:  {}{}",
+            start_command(&args.config.file, id),
+            data.unwrap_or_default()
+        )
+    })?;
     if args.ready {
         probe::check_ready(&config, id).map_err(|why| format!("{id} is not ready: {why}"))?;
     }
@@ -214,9 +232,18 @@ pub(crate) fn health(args: &Health) -> Result<Exit, String> {
     Ok(Exit::Clean)
 }
 
-const FRONT_EXAMPLES: &str = "Example:
-  ftq front &
+/// Returns the command that starts a node of the cluster with this file.
+fn start_command(file: &Path, id: NodeId) -> String {
+    format!("ftq node --config {} --id {}", out::quoted(file), id.0)
+}
+
+const FRONT_EXAMPLES: &str = "Example, while a cluster runs:
+  ftq front
+
+In another terminal, create a queue, which gets the id 1. Then push and pop:
   curl --json '{\"label\": 7}' 127.0.0.1:8200/v1/queues
+  curl --json '{\"items\": [42]}' 127.0.0.1:8200/v1/queues/1/items
+  curl -X POST 127.0.0.1:8200/v1/queues/1/pop
 
 Each node answers HTTP, too. /openapi.json describes all routes.";
 
@@ -246,24 +273,23 @@ pub(crate) fn front(args: &Front) -> Result<Exit, String> {
     let shutdown = Shutdown::default();
     let planned = shutdown.clone();
     signals::prepare_and_exit_on_signal(move || planned.finish())?;
+    output::start(Log::Text)?;
     let config = args.contacts.config(&args.config)?;
-    start_log(false);
     let scheme = if config.tls.is_some() { "https" } else { "http" };
     let ready = |mut address: SocketAddr| {
         if address.ip().is_unspecified() {
             // Clients cannot connect to 0.0.0.0, which stands for every address of this machine.
             address.set_ip(Ipv4Addr::LOCALHOST.into());
         }
-        let text = format!(
-            "Queues over HTTP:  {scheme}://{address}/v1/queues\nAll routes:        {scheme}://{address}/openapi.json\n"
-        );
+        let text =
+            format!("Queues over HTTP:  {scheme}://{address}\nAll routes:        {scheme}://{address}/openapi.json\n");
         out::announce(&text);
     };
     front::serve(&config, args.listen, !args.no_token, shutdown, ready).map(|()| Exit::Clean)
 }
 
-const PAGE_EXAMPLES: &str = "Example:
-  ftq page --config cluster.toml --open
+const PAGE_EXAMPLES: &str = "Example, for nodes that `ftq node` has started:
+  ftq page --open
 
 One page at a time can show a cluster. A click on a node ends its process.";
 
@@ -297,6 +323,7 @@ pub(crate) struct Page {
 /// The configuration or the page cannot be read, or the address cannot be used.
 pub(crate) fn page(args: &Page, packed: &[u8]) -> Result<Exit, String> {
     let signals = Signals::listen_as_server()?;
+    output::start(Log::Off)?;
     let config = args.config.read()?;
     let start = RemoteStart {
         config: args.config.file.clone(),
@@ -345,165 +372,28 @@ pub(crate) fn open_browser(address: &str) {
     }
 }
 
-const CLUSTER_EXAMPLES: &str = "Examples:
-  ftq cluster --open                   five nodes, and the page that shows them
-  ftq cluster --nodes 3 --dir test     a second cluster in the folder `test`
-  ftq client push 1 42                 in another terminal: sends an operation
-
-Ctrl-C stops all nodes. Their data remains, and the next `ftq cluster` starts them again. The folder also has the recorded run, run.ftq, which `ftq open` \
-shows.";
-
-#[derive(Debug, clap::Args)]
-#[command(after_help = CLUSTER_EXAMPLES)]
-pub(crate) struct ClusterArgs {
-    /// The number of nodes of a new cluster, 1 to 99 (default: 5)
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=MEMBERS_MAX as i64))]
-    nodes: Option<u8>,
-    /// The storage of a new cluster (default: sqlite)
-    ///
-    /// sqlite  a database for each node, which any SQLite tool reads
-    /// log     log files, as in the browser
-    /// memory  no files: a node that restarts has forgotten everything
-    #[arg(long, value_name = "sqlite|log|memory", verbatim_doc_comment)]
-    storage: Option<StorageKind>,
-    /// The folder of the cluster; it is created if it is missing
-    #[arg(long, value_name = "DIR", default_value = cluster_file::DIR)]
-    dir: PathBuf,
-    /// The folder of a page that `cargo xtask dist` built, instead of the program's own
-    #[arg(long, value_name = "DIR")]
-    site: Option<PathBuf>,
-    /// The port of the page; if it is in use, the next free one
-    ///
-    /// 0 takes any free port.
-    #[arg(long, value_name = "PORT", default_value_t = 8100)]
-    port: u16,
-    /// Demands a token, which the printed address has; it is new at each start
-    ///
-    /// Without it, any program that reaches the port of the page can control the nodes.
-    #[arg(long)]
-    token: bool,
-    /// Opens the page in the browser
-    #[arg(long)]
-    open: bool,
-}
-
-/// Runs all nodes of a cluster until a signal ends the program.
-///
-/// # Errors
-/// Another `ftq cluster` uses the folder, the ports are taken, the configuration cannot be read or created, a process cannot be started, or the run cannot be written.
-pub(crate) fn cluster(args: &ClusterArgs, packed: &[u8]) -> Result<Exit, String> {
-    let signals = Signals::listen_as_server()?;
-    let _lock = folder_lock::lock(&args.dir, "a cluster", "--dir")?;
-    let file = args.dir.join(cluster_file::FILE);
-    let config = Arc::new(read_or_create(&file, args.nodes, args.storage)?);
-    ports::check(&file, &config)?;
-    server::store::Store::of(&config).check_members()?;
-    let program = env::current_exe().map_err(|error| format!("the path of this program is unknown: {error}"))?;
-    let mut supervisor = Supervisor::new(&program, &file);
-    let run = match ClusterRun::start(&config) {
-        Ok((recorder, run)) => {
-            supervisor = supervisor.with_recorder(recorder);
-            Some(run)
-        }
-        Err(why) => {
-            out::warn(&why);
-            None
-        }
-    };
-    for id in config.members() {
-        supervisor.start(id)?;
-    }
-    let supervisor = Arc::new(Mutex::new(supervisor));
-    let nodes = Nodes::Local(Arc::clone(&supervisor));
-    let page = page_files::find(args.site.as_deref(), packed).and_then(|site| {
-        listen_from(args.port, |address| {
-            page_server::serve(&site, address, &config, nodes.clone(), args.token)
-        })
-    });
-    if let (Ok(address), true) = (&page, args.open) {
-        open_browser(address);
-    }
-    let page = page.map_or_else(
-        |why| format!("There is no page: {why}"),
-        |address| format!("The page:    {address}"),
-    );
-    out::announce(&format!(
-        "Started {} of {}.\n{page}\nA client:    ftq client --config {}\nCtrl-C stops all nodes. Their data remains in {}\n",
-        out::counted(config.nodes.len() as u64, "node"),
-        file.display(),
-        out::quoted(&file),
-        args.dir.display()
-    ));
-    let print_event = |event: &ClusterEvent| match event {
-        ClusterEvent::NewLeader(node, term) => out::announce(&format!("{node} is the leader of {term}\n")),
-        ClusterEvent::Disconnected(..) => {}
-    };
-    let client = ClusterClient::open(&config, Box::new(print_event))?;
-    let (mut members, mut waiting) = (config.members(), Vec::new());
-    while !signals.received() {
-        for (id, why) in client.waiting() {
-            if !waiting.contains(&id) {
-                waiting.push(id);
-                out::announce(&format!("{id}: {why}\n"));
-            }
-        }
-        announce_members(&file, &config, client.book(), &mut members);
-        let mut running = supervisor.lock().unwrap_or_else(PoisonError::into_inner);
-        let ended = running.take_ended().into_iter();
-        let ended: Vec<_> = ended
-            .map(|(id, status)| (id, status, running.last_error_line(id)))
-            .collect();
-        // The page needs the supervisor, even if this terminal is paused.
-        drop(running);
-        for (id, status, why) in ended {
-            if !members.contains(&id) {
-                out::announce(&format!("{id}, which is no longer a member, has ended\n"));
-                continue;
-            }
-            out::announce(&format!(
-                "{id} has ended ({status}): {why}\nStart it again:  ftq node --config {} --id {}\n",
-                out::quoted(&file),
-                id.0
-            ));
-        }
-        thread::sleep(POLL_INTERVAL);
-    }
-    supervisor.lock().unwrap_or_else(PoisonError::into_inner).stop();
-    out::announce("All nodes have stopped\n");
-    if let Some(file) = run.map_or(Ok(None), ClusterRun::finish)? {
-        out::announce(&format!("The recorded run:  ftq open {}\n", out::quoted(&file)));
-    }
-    Ok(Exit::Clean)
-}
-
-/// Prints how the members differ from those that were `known`. The command supervises only the founders.
-fn announce_members(file: &Path, config: &ClusterConfig, book: &AddressBook, known: &mut Vec<NodeId>) {
-    let members = book.members();
-    for node in members.iter().filter(|node| !known.contains(&node.id)) {
-        out::announce(&format!("{} at {} is a member\n", node.id, node.address()));
-        if config.member(node.id).is_err() && config.folder_of(node.id).exists() && !join::runs(config, node.id) {
-            out::announce(&format!(
-                "Start it:  ftq node --config {} --id {}\n",
-                out::quoted(file),
-                node.id.0
-            ));
-        }
-    }
-    let members: Vec<NodeId> = members.iter().map(|node| node.id).collect();
-    for id in known.iter().filter(|id| !members.contains(id)) {
-        out::announce(&format!("{id} was removed from the cluster\n"));
-    }
-    *known = members;
-}
-
 /// Writes `cluster.toml` for a new cluster with nodes at these hosts and ports.
 ///
 /// # Errors
 /// The file exists, or the system refuses.
 pub(crate) fn create_config(file: &Path, addresses: &[(String, u16)], storage: StorageKind) -> Result<(), String> {
+    write_config(file, &new_config_text(addresses, storage)?)
+}
+
+/// Returns the text of `cluster.toml` for a cluster that is created now.
+///
+/// # Errors
+/// The system provides no random numbers.
+pub(crate) fn new_config_text(addresses: &[(String, u16)], storage: StorageKind) -> Result<String, String> {
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let text = config::new_cluster_toml(addresses, since_1970.as_millis() as u64, storage)
-        .map_err(|error| error.to_string())?;
+    config::new_cluster_toml(addresses, since_1970.as_millis() as u64, storage).map_err(|error| error.to_string())
+}
+
+/// Writes a new `cluster.toml` with this text.
+///
+/// # Errors
+/// The file exists, or the system refuses.
+pub(crate) fn write_config(file: &Path, text: &str) -> Result<(), String> {
     // The file has the secret of the cluster, so only its owner may read it.
     let created = os::private_file().write(true).create_new(true).open(file);
     let written = created.and_then(|mut created| {
@@ -557,26 +447,5 @@ pub(crate) fn check_storage(
             out::quoted(file)
         )),
         _ => Ok(()),
-    }
-}
-
-/// Reads `cluster.toml`, or creates it for a new cluster.
-///
-/// # Errors
-/// The file cannot be read or created, or `--nodes` or `--storage` do not fit the existing cluster.
-fn read_or_create(file: &Path, nodes: Option<u8>, storage: Option<StorageKind>) -> Result<ClusterConfig, String> {
-    if !file.exists() {
-        create_local_config(file, nodes.unwrap_or(5).into(), storage.unwrap_or_default())?;
-        out::announce(&format!("Created a new cluster: {}\n", file.display()));
-    }
-    let config = ClusterConfig::read(file).map_err(|error| error.to_string())?;
-    check_storage(file, &config, storage, "--dir")?;
-    match nodes {
-        Some(nodes) if usize::from(nodes) != config.nodes.len() => Err(format!(
-            "{} has {}, not {nodes}. Leave --nodes out, or create another cluster with --dir",
-            file.display(),
-            out::counted(config.nodes.len() as u64, "node")
-        )),
-        _ => Ok(config),
     }
 }

@@ -171,12 +171,13 @@ pub(crate) fn prepare_and_exit_on_signal(prepare: impl FnOnce() + Send + 'static
     let watch = thread::Builder::new().name("signals".to_owned()).spawn(move || {
         if signals.received() || wakeup.wait().is_ok() {
             let code = signals.exit_code().map_or(0, i32::from);
-            // The preparation can block, for example on a log that nobody reads.
+            // The preparation can block, for example on a disk that hangs.
             let _ = thread::Builder::new().spawn(move || {
                 thread::sleep(SERVER_EXIT_MAX);
                 low_level::exit(code);
             });
             prepare();
+            server::output::finish();
             low_level::exit(code);
         }
     });

@@ -60,7 +60,7 @@ pub(crate) fn front(servers: &Servers) -> (Process, String) {
         .arg(servers.file())
         .start();
     let line = front.line("Queues over HTTP:");
-    let address = line.split("  ").nth(1).unwrap().trim().trim_end_matches("/v1/queues");
+    let address = line.split("  ").nth(1).unwrap().trim();
     (front, address.to_owned())
 }
 

@@ -28,6 +28,7 @@ mod machines;
 mod members;
 mod moving;
 mod namespaces;
+mod output;
 mod own_raft;
 mod page_access;
 mod perfetto;

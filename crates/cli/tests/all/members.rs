@@ -43,7 +43,7 @@ impl Node {
     #[track_caller]
     pub(crate) fn refuses(mut self, why: &str) {
         let status = eventually(WITHIN, why, || {
-            assert!(!self.0.printed().contains("has recovered"), "it runs");
+            assert!(!self.0.printed().contains(" runs address="), "it runs");
             self.0.ended()
         });
         self.says(why);

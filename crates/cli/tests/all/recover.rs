@@ -307,7 +307,7 @@ fn a_damaged_node_sets_its_data_aside_and_rejoins() {
         let second = Node::start(&servers.file(), &["--id", "2", "--new"]);
         second.says("has moved its damaged data");
         servers.wait_until_ready(2);
-        second.says("May vote again");
+        second.says("has caught up, and may vote");
         let kept = file.with_file_name("damaged-1").join(file.file_name().unwrap());
         assert_eq!(fs::read(kept).unwrap(), damaged);
         servers.supervisor.kill(NodeId(1));

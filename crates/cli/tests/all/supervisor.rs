@@ -7,13 +7,14 @@ use std::process::{Command, Stdio};
 
 use raft_core::NodeId;
 use server::activity::activity_file;
+use server::join;
 use test_kit::process::{Process, Run as _, command, send};
 use test_kit::waiting::{WITHIN, eventually, wait_until};
 
 use crate::cluster_run::process_of;
 use crate::http::agent;
 use crate::servers::{Servers, new_queue};
-use crate::tools::{FTQ, ftq_command};
+use crate::tools::{FTQ, ftq_command, typed};
 
 /// Starts a command whose output cannot be written, as after its terminal was closed.
 fn start_unwritable(command: &mut Command) -> Process {
@@ -162,6 +163,50 @@ fn servers_that_cannot_print_keep_running() {
     let mut node = start_unwritable(ftq_command(&["node", "--id", "1", "--config"]).arg(servers.file()));
     new_queue(&servers.client(), 7);
     assert_eq!(node.stop("TERM"), Some(143));
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn a_cluster_names_no_false_cause_and_the_node_that_outlives_it() {
+    let servers = Servers::new(1);
+    let mut cluster = cluster(servers.folder()).start();
+    cluster.line("is the leader");
+    send("KILL", process_of(servers.folder(), 1));
+    let log = servers.folder().join("debug/node-1.err");
+    assert_eq!(
+        cluster.line("Node 1 has ended"),
+        format!("Node 1 has ended by signal 9 (SIGKILL). Its log is {}", log.display())
+    );
+    let advice = cluster.line("Start it again:").replace("Start it again:", "");
+    let node = typed(&advice, servers.folder()).start();
+    node.line("Node 1 runs");
+    assert_eq!(cluster.stop("TERM"), Some(0));
+    cluster.line("Node 1 still runs");
+    assert!(!cluster.printed().contains("All nodes have stopped"));
+}
+
+#[test]
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
+fn a_cluster_starts_a_removed_founder_only_when_it_is_added_again() {
+    let servers = Servers::new(3);
+    let mut first = cluster(servers.folder()).start();
+    servers.ask("create_queue 7");
+    servers.make_leader(1);
+    servers.change("remove 2 3");
+    first.line("Node 2 was removed");
+    first.line("Node 3 was removed");
+    assert_eq!(first.stop("TERM"), Some(0));
+    first.line("All nodes have stopped");
+
+    let second = cluster(servers.folder()).start();
+    assert!(second.line("Started ").starts_with("Started 1 node of"));
+    second.line("no longer a member: Node 2, Node 3");
+    servers.ask("push 1 42");
+    assert!(!join::runs(&servers.config, NodeId(2)));
+    servers.change(&format!("add 2={}", servers.config.nodes[1].address()));
+    second.line("Started Node 2");
+    servers.wait_for_voters(&[1, 2]);
+    assert!(!join::runs(&servers.config, NodeId(3)));
 }
 
 /// Then nothing is recorded, and an empty run must not replace the last one.

@@ -1,29 +1,31 @@
 //! Writes two files about a node, for people and programs: its current state to `state/node-3.json`, and one line for each event to
 //! `debug/node-3.log`, except heartbeats and other routine messages.
 //!
-//! A thread of its own writes them. No guarantee depends on these files, so the node never waits for them: if the disk does not keep up, some
-//! reports are left out.
+//! Each file has a thread of its own, and the node never waits for them. If the disk does not keep up, the state file skips to the latest state,
+//! and the debug file leaves lines out.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufWriter, Write};
+mod debug_file;
+mod probes;
+
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
-use std::thread::{self, JoinHandle};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
-use node::ActivityLine;
 use node::protocol::{Report, Status};
 use node::put_back::Promise;
+use prometheus_client::metrics::counter::Counter;
 use raft_core::{LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
+use self::debug_file::DebugFile;
 use crate::roster::Part;
+use crate::system;
 use crate::throttle::Throttle;
 
-/// The number of reports that wait to be written. Further ones are left out.
-const REPORTS_MAX: usize = 1_024;
-/// The size from which the log is renamed to `node-3.log.1`, in bytes. That name's earlier file is deleted.
-const LOG_BYTES_MAX: u64 = 16 * 1024 * 1024;
+/// The time that both files have for their last writes.
+const FINISH_MAX: Duration = Duration::from_secs(1);
 
 /// The state of a node, as its file contains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -125,69 +127,73 @@ pub fn activity_file(folder: &Path, id: NodeId) -> PathBuf {
     folder.join("debug").join(format!("node-{}.log", id.0))
 }
 
-/// The writer of a node's two files. Dropping it waits until everything is written.
+/// The latest status of a node, with what it has promised.
+type Latest = Mutex<Option<(Status, Promise)>>;
+
+/// The writer of a node's two files. Dropping it waits until everything is written, for a second at most.
 pub(crate) struct Activity {
-    reports: Option<SyncSender<(Report, Promise)>>,
-    thread: Option<JoinHandle<()>>,
-    left_out: u64,
+    /// What the thread of the state file has not taken yet.
+    latest: Arc<Latest>,
+    /// Wakes this thread. The thread ends when the channel closes.
+    wake: Option<SyncSender<()>>,
+    /// Closes when this thread has ended.
+    ended: Receiver<()>,
+    debug_file: DebugFile,
 }
 
 impl Activity {
-    /// Starts the thread that writes. `folder` is the folder of the cluster.
+    /// Starts the threads that write. `folder` is the folder of the cluster. `omitted` counts the lines that the debug file lacks.
     ///
     /// # Errors
-    /// The folders or the log cannot be created.
-    pub(crate) fn start(folder: &Path, id: NodeId) -> io::Result<Activity> {
-        let (state, log) = (state_file(folder, id), activity_file(folder, id));
-        for file in [&state, &log] {
-            fs::create_dir_all(file.parent().unwrap_or(folder))?;
-        }
+    /// The folder of the state file cannot be created, or the system starts no thread.
+    pub(crate) fn start(folder: &Path, id: NodeId, omitted: Counter) -> Result<Activity, String> {
+        let state_file = state_file(folder, id);
+        fs::create_dir_all(system::folder_of(&state_file))
+            .map_err(|error| format!("{} cannot be written: {error}", state_file.display()))?;
         let mut writer = Writer {
             id,
-            state_file: state,
+            state_file,
             state: None,
             written: None,
             throttle: Throttle::default(),
-            log: RotatingLog::open(log)?,
         };
-        let (reports, receiver) = sync_channel(REPORTS_MAX);
-        let thread = thread::Builder::new()
-            .name("activity".to_owned())
-            .spawn(move || writer.run(&receiver))?;
+        let latest = Arc::<Latest>::default();
+        let taken = Arc::clone(&latest);
+        let (wake, wakes) = sync_channel(1);
+        let (end, ended) = sync_channel(0);
+        system::spawn("state file", move || {
+            writer.run(&wakes, &taken);
+            drop(end);
+        })?;
         Ok(Activity {
-            reports: Some(reports),
-            thread: Some(thread),
-            left_out: 0,
+            latest,
+            wake: Some(wake),
+            ended,
+            debug_file: DebugFile::start(activity_file(folder, id), id, omitted)?,
         })
     }
 
-    /// Passes a report to the thread. If the disk does not keep up, leaves the report out and counts it.
+    /// Passes a report to the threads.
     pub(crate) fn record(&mut self, report: Report, promise: Promise) {
-        let sent = self
-            .reports
-            .as_ref()
-            .map(|reports| reports.try_send((report, promise)).is_ok());
-        if sent != Some(true) {
-            self.left_out += 1;
-            if self.left_out.is_power_of_two() {
-                tracing::warn!(
-                    "the disk did not keep up: {} reports are missing from the activity log",
-                    self.left_out
-                );
-            }
+        *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = Some((report.status, promise));
+        if let Some(wake) = &self.wake {
+            // If the channel is full, the thread is about to wake up.
+            let _ = wake.try_send(());
         }
+        self.debug_file.record(report.events);
     }
 }
 
 impl Drop for Activity {
     fn drop(&mut self) {
-        drop(self.reports.take());
-        if let Some(thread) = self.thread.take() {
-            let _ = thread.join();
-        }
+        let deadline = Instant::now() + FINISH_MAX;
+        self.wake = None;
+        let _ = self.ended.recv_timeout(FINISH_MAX);
+        self.debug_file.drain(deadline);
     }
 }
 
+/// The writer of the state file.
 struct Writer {
     id: NodeId,
     state_file: PathBuf,
@@ -195,28 +201,22 @@ struct Writer {
     state: Option<State>,
     written: Option<State>,
     throttle: Throttle,
-    log: RotatingLog,
 }
 
 impl Writer {
-    fn run(&mut self, reports: &Receiver<(Report, Promise)>) {
+    fn run(&mut self, wakes: &Receiver<()>, latest: &Latest) {
         let mut failed = false;
         loop {
             let due = self.throttle.due();
-            let first = reports.recv_timeout(due.map_or(Duration::MAX, |due| due - Instant::now()));
-            let has_ended = matches!(first, Err(RecvTimeoutError::Disconnected));
-            // Takes all reports that have arrived meanwhile: only the last state is written.
-            let arrived = first.into_iter().chain(reports.try_iter().take(REPORTS_MAX));
-            let (all, mut promises): (Vec<Report>, Vec<Promise>) = arrived.unzip();
-            let is_due = self.update_state(all.last().zip(promises.pop())) || has_ended;
-            let written = self.write_log(&all).and_then(|()| self.write_state(is_due));
+            let woken = wakes.recv_timeout(due.map_or(Duration::MAX, |due| due - Instant::now()));
+            let has_ended = woken == Err(RecvTimeoutError::Disconnected);
+            let last = latest.lock().unwrap_or_else(PoisonError::into_inner).take();
+            let is_due = self.update_state(last) || has_ended;
+            let written = self.write_state(is_due);
             if let Err(error) = &written
                 && !failed
             {
-                tracing::warn!(
-                    "the state and the activity log of {} cannot be written: {error}",
-                    self.id
-                );
+                tracing::warn!("{} cannot be written: {error}", self.state_file.display());
             }
             failed = written.is_err();
             if has_ended {
@@ -226,10 +226,10 @@ impl Writer {
     }
 
     /// Takes the state of the last report. Returns whether it is time to write it.
-    fn update_state(&mut self, last: Option<(&Report, Promise)>) -> bool {
+    fn update_state(&mut self, last: Option<(Status, Promise)>) -> bool {
         let now = Instant::now();
-        let state = last.map(|(report, promise)| {
-            let mut state = State::of(self.id, &report.status);
+        let state = last.map(|(status, promise)| {
+            let mut state = State::of(self.id, &status);
             if !state.is_rejoining {
                 // After a start, the node knows no commit until it has a leader.
                 state.committed_on_disk = state.committed_on_disk.max(promise.committed.index);
@@ -246,17 +246,6 @@ impl Writer {
         self.throttle.take_due(now) || !both.is_some_and(|(state, written)| state.only_advances(written))
     }
 
-    fn write_log(&mut self, reports: &[Report]) -> io::Result<()> {
-        self.log.find_file()?;
-        for (at, event) in reports.iter().flat_map(|report| &report.events) {
-            if !event.is_routine() {
-                let (at, node) = (*at, self.id);
-                self.log.line(&ActivityLine { at, node, event }.to_string())?;
-            }
-        }
-        self.log.flush()
-    }
-
     fn write_state(&mut self, is_due: bool) -> io::Result<()> {
         if is_due && self.state != self.written {
             // A reader finds the old file or the new one, never a part of it.
@@ -266,52 +255,5 @@ impl Writer {
             self.written.clone_from(&self.state);
         }
         Ok(())
-    }
-}
-
-/// A log file that is renamed to `….1` when it is long. Others may also rename, shorten or delete it.
-struct RotatingLog {
-    path: PathBuf,
-    file: BufWriter<File>,
-    bytes: u64,
-}
-
-impl RotatingLog {
-    fn open(path: PathBuf) -> io::Result<RotatingLog> {
-        let file = OpenOptions::new().create(true).append(true).open(&path)?;
-        Ok(RotatingLog {
-            bytes: file.metadata()?.len(),
-            path,
-            file: BufWriter::new(file),
-        })
-    }
-
-    /// Starts a new file if the log was renamed or deleted. Call this before a group of lines.
-    fn find_file(&mut self) -> io::Result<()> {
-        let open = self.file.get_ref().metadata()?;
-        let is_here = fs::metadata(&self.path).is_ok_and(|here| os::file_id(&here) == os::file_id(&open));
-        if is_here {
-            self.bytes = open.len();
-        } else {
-            fs::create_dir_all(self.path.parent().unwrap_or(Path::new(".")))?;
-            *self = RotatingLog::open(self.path.clone())?;
-        }
-        Ok(())
-    }
-
-    fn line(&mut self, line: &str) -> io::Result<()> {
-        if self.bytes > LOG_BYTES_MAX {
-            self.file.flush()?;
-            let mut renamed = self.path.clone().into_os_string();
-            renamed.push(".1");
-            fs::rename(&self.path, renamed)?;
-            *self = RotatingLog::open(self.path.clone())?;
-        }
-        self.bytes += line.len() as u64 + 1;
-        writeln!(self.file, "{line}")
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.file.flush()
     }
 }

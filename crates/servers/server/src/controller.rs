@@ -42,7 +42,10 @@ fn socket_of(config: &Path) -> PathBuf {
 /// The engine does not answer, or this process does not run in a container of a Compose project.
 pub fn serve(file: &Path, engine: &Path) -> Result<(), String> {
     let config = Arc::new(ClusterConfig::read(file).map_err(|error| error.to_string())?);
-    let project = Arc::new(Project::find(engine)?);
+    let project = Project::find(engine).map_err(|why| {
+        format!("{why}. The controller runs in a container beside the nodes: `ftq controller --help` shows the command")
+    });
+    let project = Arc::new(project?);
     let socket = socket_of(file);
     // A controller that was killed has left its socket.
     let _ = fs::remove_file(&socket);

@@ -4,6 +4,7 @@
 //! | part | modules |
 //! |---|---|
 //! | one node | [`process`] runs it, [`config`] reads `cluster.toml`, [`store`] reads and converts its data |
+//! | output | [`output`] prints the log, [`activity`] writes the state and the events; no thread that serves waits for them |
 //! | connections | [`handshake`] authenticates both ends, [`tls`] encrypts, [`cluster_client`] sends operations to the leader |
 //! | members | [`admin`] lists and changes them, [`join`] adds this node, [`address_book`] remembers where they are |
 //! | HTTP | [`api`] answers it on every node, [`front`] on a front end, [`shutdown`] answers the last requests of both |
@@ -38,6 +39,8 @@ mod listener;
 mod log_files;
 mod metrics;
 mod observers;
+mod outlet;
+pub mod output;
 pub mod page_server;
 mod peers;
 mod platform;
@@ -54,10 +57,12 @@ pub mod store;
 mod supervision;
 pub mod supervisor;
 pub mod system;
+mod term_name;
 mod throttle;
 pub mod tls;
 mod to_client;
 mod unavailable;
 mod waiting;
 
+pub use term_name::term_name;
 pub use to_client::ToClient;

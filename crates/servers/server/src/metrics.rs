@@ -10,6 +10,8 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use raft_core::{NodeId, Role, Standing};
 
+use crate::output;
+
 /// The content type of [`Metrics::text`].
 pub(crate) const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -28,6 +30,8 @@ pub(crate) struct FrameCounters {
 /// All metrics of a node.
 pub(crate) struct Metrics {
     pub(crate) frames: FrameCounters,
+    /// The number of lines that are missing from the debug file.
+    pub(crate) debug_lines_omitted: Counter,
     registry: Registry,
     leads: Level,
     term: Level,
@@ -99,6 +103,15 @@ impl Default for Metrics {
             "facts_omitted",
             "Events that these counters missed because there were too many at once",
         );
+        let debug_lines_omitted = count(
+            "debug_lines_omitted",
+            "Lines that the debug file lacks because its disk was slow or full",
+        );
+        registry.register(
+            "log_lines_omitted",
+            "Lines that the log on standard error lacks because it was blocked or could not be written",
+            output::OMITTED.clone(),
+        );
         let frames = FrameCounters::default();
         registry.register("bytes_sent", "Bytes sent to other nodes", frames.bytes.clone());
         registry.register(
@@ -108,6 +121,7 @@ impl Default for Metrics {
         );
         Metrics {
             frames,
+            debug_lines_omitted,
             registry,
             leads,
             term,

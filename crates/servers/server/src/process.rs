@@ -7,6 +7,7 @@
 mod admission;
 mod data_watch;
 mod health;
+mod log_lines;
 mod lost_commits;
 mod members;
 mod moves;
@@ -16,6 +17,7 @@ mod put_back;
 mod reach;
 mod refusal;
 mod repair;
+mod roles;
 mod standing;
 mod stop;
 mod superseded;
@@ -46,6 +48,7 @@ use raft_core::{EmptyDisk, Instant, LogIndex, NodeId, Role, Rules};
 
 use self::admission::Witness;
 use self::data_watch::DataWatch;
+use self::log_lines::EventLog;
 use self::prepare::Prepared;
 use self::refusal::refusal;
 pub use self::stop::PlannedStop;
@@ -67,10 +70,10 @@ use crate::peers::Peers;
 use crate::platform::{Arrival, ProcessPlatform, WallClock, arrivals};
 use crate::shutdown::Shutdown;
 use crate::supervision::{self, Kind, NodeStreamWriter, StreamLevel};
-use crate::system;
 use crate::throttle::Throttle;
 use crate::tls::Identity;
 use crate::waiting::Trace;
+use crate::{output, system};
 
 /// The number of messages that wait for the next turn. Further frames are dropped. Each place takes memory from the start.
 const ARRIVALS_MAX: usize = 16_384;
@@ -211,20 +214,20 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
         members::end_wait_of_new_node(&mut run_loop);
     }
     context.has_booted.store(true, Ordering::Relaxed);
-    tracing::info!(%address, "{} runs", me.id);
+    log_lines::runs(&config, &me, address);
     let has_all_data = promise.lack.is_none() && !run_loop.node.view().is_rejoining;
     let committed_before = if has_all_data {
         promise.committed.index
     } else {
         LogIndex::ZERO
     };
-    let activity = Activity::start(&config.folder, me.id)
-        .map_err(|error| format!("the activity log cannot be written: {error}"))?;
+    let activity = Activity::start(&config.folder, me.id, context.metrics.debug_lines_omitted.clone())?;
     Process {
         config: &config,
         context: &context,
         activity: RefCell::new(activity),
         reports: RefCell::default(),
+        events: RefCell::new(EventLog::new(config.storage)),
         stream: Rc::clone(&run_loop.platform.stream),
         detached_level,
         committed_before,
@@ -250,6 +253,7 @@ fn connect_supervisor(inbox: SyncSender<Arrival>, stop: PlannedStop) -> Result<N
         }
         // The supervisor has ended, and nobody else looks after this node.
         stop.finish_with_all_nodes();
+        output::finish();
         std::process::exit(0);
     })?;
     Ok(stream)
@@ -356,14 +360,7 @@ fn start_node(
         stream.borrow_mut().write(Kind::Output, &message);
         refusal(id, &why, remedy, &config.folder_of(id))
     })?;
-    tracing::info!(
-        term = recovery.hard_state.term.0,
-        last_index = recovery.last_index.0,
-        bytes = recovery.bytes,
-        dropped_bytes = recovery.dropped_bytes,
-        ms = recovery.wall_ms.round(),
-        "{id} has recovered"
-    );
+    log_lines::has_read(id, &recovery);
     run_loop.messages.push(FromNode::Booted {
         storage: page::storage(config),
         recovery,
@@ -378,6 +375,7 @@ struct Process<'a> {
     activity: RefCell<Activity>,
     /// The reports of the present turn. The activity log gets them after it, with what the node has promised by then.
     reports: RefCell<Vec<Report>>,
+    events: RefCell<EventLog>,
     stream: Rc<RefCell<NodeStreamWriter>>,
     /// What the node sends to its supervisor while no page is attached.
     detached_level: StreamLevel,
@@ -534,7 +532,6 @@ impl Process<'_> {
             match message {
                 FromNode::Reply { request, reply } => self.context.clients.reply(request, reply),
                 FromNode::Leading { term } => {
-                    tracing::info!("this node is the leader of {term}");
                     self.context.keys.set_leading(Some(std::time::Instant::now()));
                     self.context.clients.set_leading(Some(term));
                 }
@@ -545,7 +542,8 @@ impl Process<'_> {
                     }
                     self.context.metrics.record(self.context.me, &report);
                     self.context.directory.set_status(report.status.clone());
-                    standing::log_events(&self.context.directory, &report);
+                    standing::note_refusals(&self.context.directory, &report);
+                    self.events.borrow_mut().log(&report);
                     if let Some(why) = lost_commits::warning(&report, self.committed_before)
                         && self.context.lost_commits.set(why.clone()).is_ok()
                     {

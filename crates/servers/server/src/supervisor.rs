@@ -3,12 +3,14 @@
 //! Standard input and output of a node are sockets to the supervisor. The supervisor itself may be killed: each node
 //! exits when its standard input closes.
 
+mod error_log;
+
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::collections::btree_map::Entry;
 use std::io::{self, BufReader, Write};
 use std::net::Shutdown;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -22,12 +24,15 @@ use os::LocalStream;
 use raft_core::{MEMBERS_MAX, NodeId};
 use tokio::sync::mpsc;
 
+use self::error_log::ErrorLog;
 use crate::files::LOCK;
 use crate::process::Supervised;
 use crate::supervision::{self, Kind};
 
 /// The time that nodes have to answer their clients and exit before [`Supervisor::stop`] kills them.
 const EXIT_MAX: Duration = Duration::from_millis(500);
+/// The further time for writing their last lines.
+const LAST_LINES_MAX: Duration = Duration::from_millis(100);
 /// After the supervisor has waited for the recorder, the node may have unsent inputs for this long.
 const CATCHING_UP: Duration = Duration::from_secs(2);
 /// The time that a node has to read a message from the supervisor.
@@ -53,6 +58,7 @@ pub struct Supervisor {
     recorder: Option<SyncSender<RecorderMessage>>,
     /// The thread that forwards the output of each node's latest boot.
     forwarders: BTreeMap<NodeId, JoinHandle<()>>,
+    error_logs: BTreeMap<NodeId, ErrorLog>,
 }
 
 struct RunningNode {
@@ -118,6 +124,7 @@ impl Supervisor {
             is_founding: false,
             recorder: None,
             forwarders: BTreeMap::new(),
+            error_logs: BTreeMap::new(),
         }
     }
 
@@ -160,8 +167,15 @@ impl Supervisor {
     }
 
     fn spawn_process(&mut self, id: NodeId, supervised: Supervised) -> io::Result<RunningNode> {
-        let log = self.error_log(id);
-        fs::create_dir_all(log.parent().unwrap_or(Path::new(".")))?;
+        let log = match self.error_logs.entry(id) {
+            Entry::Occupied(log) => log.into_mut(),
+            Entry::Vacant(place) => {
+                let file = self.config.with_file_name("debug").join(format!("node-{}.err", id.0));
+                place.insert(ErrorLog::start(file).map_err(io::Error::other)?)
+            }
+        };
+        let (errors, stderr) = io::pipe()?;
+        log.follow(supervised.boot, errors).map_err(io::Error::other)?;
         let (input, stdin) = os::socket_pair()?;
         // The page and the other nodes must not wait for a node that does not read.
         input.set_write_timeout(Some(SEND_MAX))?;
@@ -182,7 +196,7 @@ impl Supervisor {
             .env_remove(DATA_VARIABLE)
             .stdin(os::socket_as_stdio(stdin)?)
             .stdout(os::socket_as_stdio(stdout)?)
-            .stderr(File::create(&log)?)
+            .stderr(Stdio::from(stderr))
             .spawn()?;
         let page = Arc::default();
         let (reader, recorder) = (Arc::clone(&page), self.recorder.clone());
@@ -276,18 +290,15 @@ impl Supervisor {
         self.nodes.contains_key(&id)
     }
 
-    /// Returns the reason that a node has written to standard error before it ended. Without a reason, returns the last line.
+    /// Returns the error with which a node has ended. If it has given none, as after a kill, returns where its log is.
     pub fn last_error_line(&self, id: NodeId) -> String {
-        let log = fs::read_to_string(self.error_log(id)).unwrap_or_default();
-        // Other threads of the node may have logged something after the reason.
-        let why = log.lines().rev().find(|line| line.starts_with("ftq: "));
-        why.or_else(|| log.lines().last()).unwrap_or_default().to_owned()
-    }
-
-    /// Returns the file with the standard error of a node since its last start.
-    fn error_log(&self, id: NodeId) -> PathBuf {
-        let folder = self.config.parent().unwrap_or(Path::new("."));
-        folder.join("debug").join(format!("node-{}.err", id.0))
+        let Some(log) = self.error_logs.get(&id) else {
+            return String::new();
+        };
+        match log.reason() {
+            Some(why) => format!("It said: {why}"),
+            None => format!("Its log is {}", log.path().display()),
+        }
     }
 
     /// Returns the nodes that have ended by themselves since the last call.
@@ -317,6 +328,8 @@ impl Supervisor {
         for id in self.nodes.keys().copied().collect::<Vec<_>>() {
             self.kill(id);
         }
+        let until = Instant::now() + LAST_LINES_MAX;
+        self.error_logs.values().for_each(|log| log.drain(until));
     }
 }
 

@@ -1,13 +1,13 @@
 //! The messages from a node to a connected client.
 
-use ftqueue::{LABEL_MIN, Label, Read};
+use ftqueue::{Label, Read};
 use node::protocol::{Reply, RequestId};
 use raft_core::Term;
 use serde::{Deserialize, Serialize};
 
-/// A read that needs a leader. Its answer does not matter.
+/// A read that needs a leader. Its answer does not matter. No queue can have its label, so the debug file can tell it from the reads of clients.
 pub(crate) const PROBE: Read = Read::GetQid {
-    label: Label(LABEL_MIN),
+    label: Label(i32::MIN as i64),
 };
 
 /// A message from a node to a client.

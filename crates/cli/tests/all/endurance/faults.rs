@@ -183,7 +183,7 @@ impl Faults<'_> {
         }
         supervisor.restart(id);
         wait_until(&format!("{id} is admitted"), || {
-            self.deployment.log(id).contains("May vote again")
+            self.deployment.log(id).contains("has caught up, and may vote")
         });
         self.count("wiped nodes that a leader admitted");
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use node::protocol::{DropReason, NodeEvent, Report};
-use raft_core::{Configuration, Event, FollowReason, LeadershipEvent, MembershipEvent, NodeId, RejoinEnd, Standing};
+use raft_core::{Configuration, NodeId, Standing};
 use tokio::time::{Instant, timeout};
 
 use crate::admin::Search;
@@ -24,10 +24,6 @@ const PAUSE_MIN: Duration = Duration::from_secs(5);
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 /// In a cluster of up to this size, a node without a leader asks the others after each [`INTERVAL`].
 const SMALL_CLUSTER: usize = 9;
-
-/// What a node says that enters a cluster in memory during or after a recovery.
-const RECOVERED_IN_MEMORY: &str = "This cluster has recovered by itself, because a majority had lost its logs in memory. Operations that \
-    only these logs had are lost";
 
 /// Starts the thread that stores the addresses of the members, and notices when the node was removed.
 pub(super) fn watch(directory: Arc<Directory>) -> Result<(), String> {
@@ -125,8 +121,8 @@ fn explain(directory: &Directory, mut search: Search) {
     }
 }
 
-/// Logs the events of a report that an operator should see.
-pub(super) fn log_events(directory: &Directory, report: &Report) {
+/// Tells the directory about the messages that the node has dropped because of their history or their disk.
+pub(super) fn note_refusals(directory: &Directory, report: &Report) {
     for (_, reported) in &report.events {
         match reported {
             NodeEvent::Dropped {
@@ -140,35 +136,6 @@ pub(super) fn log_events(directory: &Directory, report: &Report) {
                 why: DropReason::OtherDisk,
                 ..
             } if !report.status.is_rejoining => directory.set_displaced(&Reason::Replaced.to_string(), false),
-            _ => {}
-        }
-        let NodeEvent::Raft(event) = reported else { continue };
-        match event {
-            // Each node of a new cluster starts to rejoin, although it has lost nothing.
-            Event::Membership(MembershipEvent::StayedOut | MembershipEvent::RejoinStarted) => {}
-            // The sentences of the core know neither --new nor a recovery in memory.
-            Event::Membership(MembershipEvent::RejoinEnded(RejoinEnd::Unsupported)) => {
-                tracing::info!("May vote without catching up")
-            }
-            Event::Membership(MembershipEvent::RejoinEnded(RejoinEnd::CaughtUp))
-                if directory.book.config.storage == StorageKind::Memory && report.status.term.epoch() > 0 =>
-            {
-                tracing::warn!("May vote again. {RECOVERED_IN_MEMORY}")
-            }
-            Event::Membership(_)
-            | Event::BecameFollower {
-                reason: FollowReason::NoMajority { .. },
-                ..
-            }
-            | Event::Leadership(LeadershipEvent::TransferStarted { .. } | LeadershipEvent::TransferFailed(_)) => {
-                tracing::info!("{event}")
-            }
-            Event::SnapshotTooLarge { .. } => tracing::warn!("{event}"),
-            // The activity log has the smaller factors, which any busy moment causes.
-            Event::Leadership(LeadershipEvent::TimeoutsStretched {
-                tenths: 30..,
-                cause: Some(_),
-            }) => tracing::info!("{event}"),
             _ => {}
         }
     }
