@@ -369,7 +369,7 @@ fn history_file() -> Option<PathBuf> {
 
 fn event_text(event: &ClusterEvent) -> String {
     match event {
-        ClusterEvent::NewLeader(node, term) => format!("{node} is the leader of {term}"),
+        ClusterEvent::NewLeader(node, term) => format!("{node} is the leader of {}", server::term_name(*term)),
         ClusterEvent::Disconnected(node, why) => format!("no connection to {node}: {why}"),
     }
 }

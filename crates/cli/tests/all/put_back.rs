@@ -156,6 +156,23 @@ fn a_majority_that_was_put_back_waits_for_a_recovery_if_a_voter_has_the_entry() 
     assert_eq!(a.ask("qsize 1"), "2");
 }
 
+#[test]
+fn a_recovery_does_not_rely_on_a_folder_that_was_put_back() {
+    let [a] = Machine::several(1);
+    drop(serve([&a]));
+    keep_copy(&a, 1);
+    let node = a.start("--id 1");
+    push_to(&[(&a, 1)]);
+    drop(node);
+    assert!(!a.ftq(0, "store recover --dry-run").contains("may be lost"));
+    put_back(&a, 1);
+    let plan = a.ftq(0, "store recover --dry-run");
+    assert!(
+        plan.contains("put back from an earlier copy") && plan.contains("may be lost"),
+        "{plan}"
+    );
+}
+
 /// The logs that were put back have never heard of the fourth voter, which has the later items.
 #[test]
 #[ignore = "runs in real time: cargo xtask test --only clusters"]

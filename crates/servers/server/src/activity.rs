@@ -13,8 +13,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
+use node::guards::StoredCopy;
 use node::protocol::{Report, Status};
-use node::put_back::Promise;
+use node::put_back::{EntryId, Lack, Promise};
 use prometheus_client::metrics::counter::Counter;
 use raft_core::{LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
@@ -96,6 +97,26 @@ impl State {
             learners: status.configuration.learners().collect(),
             promised: None,
         }
+    }
+
+    /// Returns the promise in a state file, held against the data of its node.
+    pub(crate) fn promise_against(self, data: StoredCopy<'_>) -> Promise {
+        let is_exact = self.promised.is_some();
+        let mut promise = self.promised.unwrap_or_else(|| Promise {
+            term: self.term,
+            committed: EntryId {
+                index: self.committed_on_disk,
+                term: Term(0),
+            },
+            voters: [self.voters, self.next_voters].concat(),
+            ..Promise::default()
+        });
+        promise.hold_against(data);
+        // The file of an earlier version can have a term that was never flushed.
+        if !is_exact && promise.lack == Some(Lack::Vote) {
+            promise.lack = None;
+        }
+        promise
     }
 
     /// Reports whether only the log has grown since an earlier state. The first entry is more than that: the next start takes it as a sign that

@@ -405,10 +405,10 @@ impl Process<'_> {
         let mut votes = VoteWatch::start(directory, trace, &promise, &mut run_loop);
         let mut data = DataWatch::start(self.config.folder_of(self.context.me), self.config.storage);
         loop {
-            if let Err(why) = data.check(std::time::Instant::now()) {
+            if let Err(what) = data.check(std::time::Instant::now()) {
                 // Closing a database writes to its files, which may be another copy now.
                 std::mem::forget(run_loop.disk);
-                return Err(self.died(why));
+                return Err(self.died(data_watch::explanation(&what, self.config.features.rejoin_as_learner)));
             }
             votes.follow(directory, &promise, &mut run_loop)?;
             if news.has_changed().unwrap_or(false) {

@@ -175,7 +175,12 @@ fn summary_text(log: &Summary) -> String {
         last => format!("snapshot up to entry {}", last.0),
     };
     let (term, index) = log.last_entry;
-    format!("last entry {} of {term}; {snapshot}; {}", index.0, log.members)
+    format!(
+        "last entry {} of {}; {snapshot}; {}",
+        index.0,
+        server::term_name(term),
+        log.members
+    )
 }
 
 /// Returns what the new history has, and what it may lack.

@@ -2,11 +2,10 @@
 
 use node::Node;
 use node::guards::StoredCopy;
-use node::put_back::{EntryId, Lack, Promise};
-use raft_core::Term;
+use node::put_back::{Lack, Promise};
 
 use super::prepare::state_of;
-use crate::activity::{State, state_file};
+use crate::activity::state_file;
 use crate::config::{ClusterConfig, StorageKind};
 use crate::waiting::{Reason, lacking};
 
@@ -17,7 +16,7 @@ use crate::waiting::{Reason, lacking};
 pub(super) fn promise_at_boot(config: &ClusterConfig, node: &Node) -> Result<Promise, String> {
     let data = StoredCopy::of(&node.view());
     let state = state_of(config, data.node).filter(|_| config.storage != StorageKind::Memory);
-    let promise = state.map_or_else(Promise::default, |state| promise_in(state, data));
+    let promise = state.map_or_else(Promise::default, |state| state.promise_against(data));
     let Some(lack) = promise.lack else {
         return Ok(promise);
     };
@@ -33,26 +32,6 @@ pub(super) fn promise_at_boot(config: &ClusterConfig, node: &Node) -> Result<Pro
     }
     tracing::warn!("{}", Reason::PutBack(lack, None));
     Ok(promise)
-}
-
-/// Returns the promise in a state file, held against the data of its node.
-pub(crate) fn promise_in(state: State, data: StoredCopy<'_>) -> Promise {
-    let is_exact = state.promised.is_some();
-    let mut promise = state.promised.unwrap_or_else(|| Promise {
-        term: state.term,
-        committed: EntryId {
-            index: state.committed_on_disk,
-            term: Term(0),
-        },
-        voters: [state.voters, state.next_voters].concat(),
-        ..Promise::default()
-    });
-    promise.hold_against(data);
-    // The file of an earlier version can have a term that was never flushed.
-    if !is_exact && promise.lack == Some(Lack::Vote) {
-        promise.lack = None;
-    }
-    promise
 }
 
 /// Logs that the node goes on without a leader.
