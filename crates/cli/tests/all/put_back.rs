@@ -3,7 +3,7 @@
 use std::fs;
 
 use server::activity::State;
-use test_kit::process::{Run as _, command};
+use test_kit::process::{Run as _, command, send};
 use test_kit::waiting::{WITHIN, eventually, wait_until};
 
 use crate::machines::{Machine, copy, serve, start};
@@ -157,7 +157,58 @@ fn a_majority_that_was_put_back_waits_for_a_recovery_if_a_voter_has_the_entry() 
 }
 
 #[test]
-fn a_recovery_does_not_rely_on_a_folder_that_was_put_back() {
+#[ignore = "runs in real time: cargo xtask test --only clusters"]
+fn folders_from_before_a_restore_serve_only_if_all_are_put_back() {
+    let [a, b, _c] = Machine::several(3);
+    let nodes = start([&a, &a, &a], "");
+    a.ask("create_queue 7");
+    push_to(&[(&a, 1), (&a, 2), (&a, 3)]);
+    drop(nodes);
+    a.ftq(0, "store backup --to monday");
+    let [folders, copies] = ["node", "earlier"].map(|name| [1, 2, 3].map(|id| a.path(&format!("{name}-{id}"))));
+    (0..3).for_each(|at| copy(&folders[at], &copies[at]));
+    let put_back = |at: usize| {
+        fs::remove_dir_all(&folders[at]).unwrap();
+        copy(&copies[at], &folders[at]);
+    };
+    a.ftq(0, "store restore --from monday");
+    let nodes = start([&a, &a, &a], "");
+    push_to(&[(&a, 1), (&a, 2), (&a, 3)]);
+    drop(nodes);
+
+    (0..2).for_each(put_back);
+    let _nodes = start([&a, &a], "");
+    for machine in [&a, &b] {
+        machine.shows("/health", "lacks the history in which the node has last run");
+        machine.shows("/health", "Voters that answer and can vote: 0 of 3");
+    }
+    put_back(2);
+    let _third = a.start("--id 3");
+    assert_eq!(a.ask("qsize 1"), "1");
+}
+
+#[test]
+fn a_running_node_writes_its_state_file_again() {
+    let [a] = Machine::several(1);
+    drop(serve([&a]));
+    keep_copy(&a, 1);
+    let (file, mut node) = (a.path("state/node-1.json"), a.start("--id 1"));
+    let earlier = fs::read(&file).unwrap();
+    a.catch_up();
+    fs::rename(a.path("state"), a.path("gone")).unwrap();
+    push_to(&[(&a, 1)]);
+    // The node cannot look between these two steps.
+    send("STOP", node.pid());
+    put_back(&a, 1);
+    fs::write(&file, earlier).unwrap();
+    send("CONT", node.pid());
+    node.says("while the node was running");
+    node.wait_for_end();
+    a.start("--id 1").says(PUT_BACK);
+}
+
+#[test]
+fn neither_a_recovery_nor_a_backup_relies_on_a_folder_that_was_put_back() {
     let [a] = Machine::several(1);
     drop(serve([&a]));
     keep_copy(&a, 1);
@@ -166,6 +217,8 @@ fn a_recovery_does_not_rely_on_a_folder_that_was_put_back() {
     drop(node);
     assert!(!a.ftq(0, "store recover --dry-run").contains("may be lost"));
     put_back(&a, 1);
+    let (_, warning) = a.command("store backup --to monday").code_and_text();
+    assert!(warning.contains("its folder was put back"), "{warning}");
     let plan = a.ftq(0, "store recover --dry-run");
     assert!(
         plan.contains("put back from an earlier copy") && plan.contains("may be lost"),
@@ -212,8 +265,15 @@ fn a_node_that_would_vote_at_once_refuses_a_folder_that_was_put_back() {
         );
     }
     fs::remove_file(a.path("state/node-1.json")).unwrap();
-    let _node = a.start("--id 1");
+    let node = a.start("--id 1");
     assert_eq!(a.ask("qsize 1"), "1");
+
+    // A person has chosen that a node without data votes.
+    push_to(&[(&a, 1)]);
+    drop(node);
+    fs::remove_dir_all(a.path("node-1")).unwrap();
+    a.start("--id 1")
+        .says("it votes at once, so acknowledged operations can be lost");
 }
 
 #[test]

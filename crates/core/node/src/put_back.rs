@@ -18,13 +18,14 @@ use raft_core::{Configuration, LogIndex, NodeId, Raft, RejoinReply, Standing, Te
 use serde::{Deserialize, Serialize};
 
 use crate::guards::StoredCopy;
+use crate::history::restored::is_restored;
 use crate::{Replica, history};
 
 /// What a node had flushed when it last counted as a member. No restart may lose any of it.
 ///
 /// 1. At a boot, call [`Promise::hold_against`]. If [`Promise::lack`] is set then, give the node [`crate::NodeInput::Rejoin`].
 /// 2. Call [`Promise::follow`] from time to time, and store the promise outside of the node's folder. An outdated one raises no false alarm.
-/// 3. When [`Promise::may_go_on`] says so, give the node [`crate::NodeInput::GoOnAfter`] with [`Promise::term`].
+/// 3. When [`Promise::may_go_on`] says so, give the node [`crate::NodeInput::GoOnAfter`] with [`Promise::forgotten_term`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Promise {
     /// The name of its history, if it knew one.
@@ -60,6 +61,8 @@ pub enum Lack {
     Entry(EntryId),
     /// Only the term, or the vote in it.
     Vote,
+    /// The whole history, because the folder is from before a restore, or from another cluster.
+    History,
 }
 
 /// Why a node whose folder was put back does not go on by itself.
@@ -105,15 +108,29 @@ impl Promise {
         };
     }
 
-    /// Sets [`Promise::lack`] for the data with which a node has booted. Forgets a promise of another history, as after a restore.
+    /// Sets [`Promise::lack`] for the data with which a node has booted. A restore releases the node from its promise.
     pub fn hold_against(&mut self, data: StoredCopy<'_>) {
-        if data.hard_state.term == Term(0) {
-            // The node rejoins anyway. It keeps the promise, because a person can still put an earlier folder back.
+        let stored = data.hard_state;
+        if stored.term == Term(0) || self.term == Term(0) {
+            // A node without data rejoins anyway. It keeps the promise, because a person can still put an earlier folder back.
             self.lack = None;
-        } else if !self.is_of_history(data) {
-            *self = Promise::default();
-        } else if data.hard_state.voted_for != Some(NodeId::NOBODY) {
+        } else if stored.voted_for == Some(NodeId::NOBODY) {
+            // The node still rejoins, for the reason that an earlier boot has found.
+        } else if self.is_of_history(data) {
             self.lack = self.lack_in(data);
+        } else if is_restored(stored.term) {
+            *self = Promise::default();
+        } else {
+            self.lack = Some(Lack::History);
+        }
+    }
+
+    /// Returns the last term in which the node can have voted, in the history of its folder.
+    pub fn forgotten_term(&self) -> Term {
+        if self.lack == Some(Lack::History) {
+            Term(0)
+        } else {
+            self.term
         }
     }
 

@@ -10,10 +10,10 @@ mod probes;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 use std::{fs, io};
 
-use node::guards::StoredCopy;
+use node::guards::{Doubt, StoredCopy};
 use node::protocol::{Report, Status};
 use node::put_back::{EntryId, Lack, Promise};
 use prometheus_client::metrics::counter::Counter;
@@ -119,6 +119,11 @@ impl State {
         promise
     }
 
+    /// Returns the doubt that a state file casts on the data of its node. The file must have been read before the data.
+    pub(crate) fn doubt(self, data: StoredCopy<'_>) -> Option<Doubt> {
+        self.promise_against(data).lack.map(|_| Doubt::PutBack)
+    }
+
     /// Reports whether only the log has grown since an earlier state. The first entry is more than that: the next start takes it as a sign that
     /// the node had data.
     fn only_advances(&self, earlier: &State) -> bool {
@@ -176,6 +181,7 @@ impl Activity {
             state_file,
             state: None,
             written: None,
+            written_at: None,
             throttle: Throttle::default(),
         };
         let latest = Arc::<Latest>::default();
@@ -221,6 +227,8 @@ struct Writer {
     /// The latest state, and the one in the file.
     state: Option<State>,
     written: Option<State>,
+    /// The time of the file after the last write.
+    written_at: Option<SystemTime>,
     throttle: Throttle,
 }
 
@@ -232,14 +240,22 @@ impl Writer {
             let woken = wakes.recv_timeout(due.map_or(Duration::MAX, |due| due - Instant::now()));
             let has_ended = woken == Err(RecvTimeoutError::Disconnected);
             let last = latest.lock().unwrap_or_else(PoisonError::into_inner).take();
-            let is_due = self.update_state(last) || has_ended;
-            let written = self.write_state(is_due);
-            if let Err(error) = &written
-                && !failed
-            {
-                tracing::warn!("{} cannot be written: {error}", self.state_file.display());
+            // The next start relies on the file, so one that a person has deleted or replaced is written again.
+            if self.modified() != self.written_at {
+                self.written = None;
             }
-            failed = written.is_err();
+            if (self.update_state(last) || has_ended) && self.state != self.written {
+                let written = self.write_state();
+                if let Err(error) = &written
+                    && !failed
+                {
+                    tracing::warn!(
+                        "{} cannot be written: {error}. Without it, the node cannot notice that an earlier folder is put back",
+                        self.state_file.display()
+                    );
+                }
+                failed = written.is_err();
+            }
             if has_ended {
                 return;
             }
@@ -267,14 +283,18 @@ impl Writer {
         self.throttle.take_due(now) || !both.is_some_and(|(state, written)| state.only_advances(written))
     }
 
-    fn write_state(&mut self, is_due: bool) -> io::Result<()> {
-        if is_due && self.state != self.written {
-            // A reader finds the old file or the new one, never a part of it.
-            let temporary = self.state_file.with_extension("new");
-            fs::write(&temporary, serde_json::to_string(&self.state)? + "\n")?;
-            fs::rename(&temporary, &self.state_file)?;
-            self.written.clone_from(&self.state);
-        }
+    fn write_state(&mut self) -> io::Result<()> {
+        fs::create_dir_all(system::folder_of(&self.state_file))?;
+        // A reader finds the old file or the new one, never a part of it.
+        let temporary = self.state_file.with_extension("new");
+        fs::write(&temporary, serde_json::to_string(&self.state)? + "\n")?;
+        fs::rename(&temporary, &self.state_file)?;
+        self.written.clone_from(&self.state);
+        self.written_at = self.modified();
         Ok(())
+    }
+
+    fn modified(&self) -> Option<SystemTime> {
+        fs::metadata(&self.state_file).and_then(|file| file.modified()).ok()
     }
 }

@@ -6,6 +6,7 @@
 
 mod admission;
 mod data_watch;
+mod failure;
 mod health;
 mod log_lines;
 mod lost_commits;
@@ -37,7 +38,6 @@ use node::Epoch;
 use node::batch::Batch;
 use node::clock::ClockSetting;
 use node::codec::{self, FRAME_BYTES_MAX};
-use node::disk::DiskError;
 use node::history::epochs::EpochGuard;
 use node::protocol::{AdminRequest, Boot, FromNode, Remedy, Reply, Report, Request, ToNode};
 use node::put_back::Promise;
@@ -406,9 +406,7 @@ impl Process<'_> {
         let mut data = DataWatch::start(self.config.folder_of(self.context.me), self.config.storage);
         loop {
             if let Err(what) = data.check(std::time::Instant::now()) {
-                // Closing a database writes to its files, which may be another copy now.
-                std::mem::forget(run_loop.disk);
-                return Err(self.died(data_watch::explanation(&what, self.config.features.rejoin_as_learner)));
+                return Err(self.data_changed(&what, run_loop));
             }
             votes.follow(directory, &promise, &mut run_loop)?;
             if news.has_changed().unwrap_or(false) {
@@ -418,9 +416,12 @@ impl Process<'_> {
             if self.config.storage == StorageKind::Memory {
                 members::allow_recovery_in_memory(&mut run_loop);
             }
-            let next = run_loop
-                .turn(waiting.drain(..), &post)
-                .map_err(|error| self.disk_failed(&error))?;
+            let next = match run_loop.turn(waiting.drain(..), &post) {
+                Ok(next) => next,
+                // A write also fails if a person has just overwritten its file.
+                Err(_) if let Err(what) = data.check_at_once() => return Err(self.data_changed(&what, run_loop)),
+                Err(error) => return Err(self.disk_failed(&error)),
+            };
             for report in self.reports.borrow_mut().drain(..) {
                 promise.follow(&run_loop.node.view(), run_loop.node.history());
                 self.activity.borrow_mut().record(report, promise.clone());
@@ -565,22 +566,5 @@ impl Process<'_> {
                 _ => {}
             }
         }
-    }
-
-    /// Returns the reason with which the process ends after a failure of its disk.
-    fn disk_failed(&self, error: &DiskError) -> String {
-        self.died(format!(
-            "its disk failed, so the node must start again and read its data: {}",
-            error.message_for(SYSTEM)
-        ))
-    }
-
-    /// Tells the page why the process ends. Returns this reason.
-    fn died(&self, message: String) -> String {
-        let died = FromNode::Died {
-            message: message.clone(),
-        };
-        self.post(Batch::of(Instant(0), died));
-        message
     }
 }

@@ -25,6 +25,7 @@ use node::storage::StorageReadError;
 use node::wal::{self, Identity, MemberSet, Writer};
 use raft_core::{Configuration, Entry, HardState, LogIndex, NodeId, Snapshot, Term};
 
+use crate::activity::{State, state_file};
 use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::files::{COPY, Files, LOCK, SYSTEM};
 use crate::log_files::owner_of;
@@ -233,6 +234,11 @@ impl<'a> Store<'a> {
     /// Returns why a copy may lack what its member has acknowledged. `latest` has the latest log.
     fn doubt(self, copy: &StoredState, latest: &StoredState) -> Option<Doubt> {
         copy.as_copy().doubt(latest.as_copy(), self.first_addresses(copy))
+    }
+
+    /// Reads the state file of a node in the folder of a cluster.
+    fn state_file_in(self, folder: &Path, node: NodeId) -> Option<State> {
+        serde_json::from_slice(&self.files.0.read(&state_file(folder, node)).ok()?).ok()
     }
 
     /// Returns where to look for the address of a copy whose log has none. After a move, `cluster.toml` has the new address, also for the

@@ -25,6 +25,7 @@ pub(crate) fn lacking(lack: Lack) -> String {
     match lack {
         Lack::Entry(missing) => format!("entry {}, which the node had stored", missing.index),
         Lack::Vote => "the node's last term or vote".to_owned(),
+        Lack::History => "the history in which the node has last run".to_owned(),
     }
 }
 

@@ -275,7 +275,8 @@ impl Host {
             && folder.promise.may_go_on(&self.raft).is_ok()
         {
             let (before, mut out) = (Before::of(&self.view()), Outbox::default());
-            self.raft.rely_on_answers(now, folder.promise.term, &mut out);
+            self.raft
+                .rely_on_answers(now, folder.promise.forgotten_term(), &mut out);
             done.milestones.push(Milestone::GoOn);
             self.finish_input(now, &before, out, done);
         }

@@ -78,12 +78,17 @@ impl DataWatch {
     /// Looks at the files, if that is due.
     ///
     /// # Errors
-    /// They are not those that the node has written. The error says what has happened to them, for [`explanation`].
+    /// They are not those that the node has written. The error says what has happened to them.
     pub(super) fn check(&mut self, now: Instant) -> Result<(), String> {
         if now < self.due {
             return Ok(());
         }
         self.due = now + INTERVAL;
+        self.check_at_once()
+    }
+
+    /// Looks at the files like [`DataWatch::check`], even if that is not due.
+    pub(super) fn check_at_once(&mut self) -> Result<(), String> {
         let checked = self.files.iter_mut().try_for_each(WatchedFile::check);
         checked.and_then(|()| self.check_flushes())
     }
@@ -133,20 +138,6 @@ impl WatchedFile {
         }
         Ok(())
     }
-}
-
-/// Returns the reason with which the node ends. `rejoins` says whether it catches up before it votes.
-pub(super) fn explanation(what: &str, rejoins: bool) -> String {
-    let advice = if rejoins {
-        "Start it again: if it lacks data, it catches up before it votes"
-    } else {
-        "With rejoin_as_learner = false, a node without data votes at once, which can lose acknowledged operations. Set that key to true \
-         before you start it again"
-    };
-    format!(
-        "{what} while the node was running. Its next start would not find what it writes, so it acknowledges nothing more, and ends. \
-         {advice}. Change no other node's data until it is ready"
-    )
 }
 
 fn overwritten(path: &Path) -> String {

@@ -3,6 +3,7 @@
 use node::Node;
 use node::guards::StoredCopy;
 use node::put_back::{Lack, Promise};
+use raft_core::LogIndex;
 
 use super::prepare::state_of;
 use crate::activity::state_file;
@@ -17,6 +18,16 @@ pub(super) fn promise_at_boot(config: &ClusterConfig, node: &Node) -> Result<Pro
     let data = StoredCopy::of(&node.view());
     let state = state_of(config, data.node).filter(|_| config.storage != StorageKind::Memory);
     let promise = state.map_or_else(Promise::default, |state| state.promise_against(data));
+    if !config.features.rejoin_as_learner
+        && data.last_entry().1 == LogIndex::ZERO
+        && promise.last.index > LogIndex::ZERO
+    {
+        tracing::warn!(
+            "{} has lost its data, which reached entry {}. With rejoin_as_learner = false it votes at once, so acknowledged operations can be lost",
+            data.node,
+            promise.last.index
+        );
+    }
     let Some(lack) = promise.lack else {
         return Ok(promise);
     };
@@ -41,6 +52,10 @@ pub(super) fn log_going_on(lack: Lack) {
             "every voter has answered, and none has entry {}. So this node goes on with the best log that is left. Operations that only the \
              replaced folders had are lost",
             missing.index
+        ),
+        Lack::History => tracing::warn!(
+            "every voter has answered from the history of this folder, so this node goes on in it. Operations that only the replaced \
+             folders had are lost"
         ),
         Lack::Vote => tracing::info!("every voter has answered, so this node goes on with the best log among them"),
     }

@@ -73,7 +73,7 @@ impl VoteWatch {
             *obstacle = promise.may_go_on(run_loop.node.core()).err();
             if obstacle.is_none() {
                 put_back::log_going_on(*lack);
-                members::give(run_loop, NodeInput::GoOnAfter(promise.term));
+                members::give(run_loop, NodeInput::GoOnAfter(promise.forgotten_term()));
             }
             if !run_loop.node.view().is_rejoining {
                 self.cause = Reason::Replaced;

@@ -80,7 +80,9 @@ impl Store<'_> {
 
     fn why_outdated(self, copy: &StoredState, latest: &StoredState, present: &Present) -> Option<String> {
         let ((_, last), own) = (copy.last_entry(), copy.named_history());
-        let why = match (self.doubt(copy, latest), &present.log) {
+        let state = present.states.iter().find(|state| state.id == copy.node);
+        let put_back = state.and_then(|state| state.clone().doubt(copy.as_copy()));
+        let why = match (put_back.or_else(|| self.doubt(copy, latest)), &present.log) {
             (Some(doubt), _) => format!("its folder was {doubt}"),
             (None, Some((history, _))) if !history.matches(&own) => "the cluster runs in another history".to_owned(),
             (None, Some((_, held))) if last.0 < *held => format!("the cluster already had entry {held}"),

@@ -10,7 +10,6 @@ use raft_core::{Configuration, HardState, LogIndex, NodeId, Term};
 
 use super::restore::UNFINISHED_RECOVERY;
 use super::{History, Owner, ReadError, Restored, Store, StoredState};
-use crate::activity::{State, state_file};
 use crate::config::StorageKind;
 use crate::file_system::Lock;
 use crate::files::{LOCK, RECOVERING};
@@ -221,12 +220,6 @@ impl Store<'_> {
         }
     }
 
-    /// Reports whether the folder `from` has a state file that shows a promise which this data lacks.
-    fn was_put_back(self, data: &StoredState, from: &Path) -> bool {
-        let text = self.files.0.read(&state_file(from, data.node)).unwrap_or_default();
-        serde_json::from_slice(&text).is_ok_and(|state: State| state.promise_against(data.as_copy()).lack.is_some())
-    }
-
     /// Returns the condition of each copy, and the plan.
     fn assess(self, all: Vec<(NodeId, Data)>, from: &Path) -> (Vec<Finding>, Result<RecoveryPlan, String>) {
         let intact = all.iter().filter_map(|(_, data)| data.state());
@@ -251,7 +244,9 @@ impl Store<'_> {
                         log: &log.entries,
                         ..state.as_copy()
                     };
-                    let put_back = self.was_put_back(state, from).then_some(Doubt::PutBack);
+                    let put_back = self
+                        .state_file_in(from, *node)
+                        .and_then(|file| file.doubt(state.as_copy()));
                     match put_back.or_else(|| state.as_copy().doubt(latest, self.first_addresses(state))) {
                         Some(doubt) => Condition::InDoubt(self.summary(state), doubt),
                         None => Condition::Intact(self.summary(state)),

@@ -11,6 +11,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::{Store, StoredState};
+use crate::activity::State;
 use crate::address_book::{self, AddressBook};
 use crate::admin::{self, Search};
 use crate::config::{ClusterConfig, Member};
@@ -31,6 +32,8 @@ const STRANGER_MAX: Duration = Duration::from_secs(2);
 pub struct Present {
     /// Whether a leader has answered.
     pub has_leader: bool,
+    /// The state files of the nodes of this machine.
+    pub(super) states: Vec<State>,
     /// The members that the leader names, or else those of `members.json`. Empty if neither names any.
     pub(super) members: Vec<NodeId>,
     /// The history of the node that knows most, and the entry that a current copy of it must have.
@@ -58,6 +61,9 @@ impl Store<'_> {
             .max_by_key(|roster| roster.last_index);
         Ok(Present {
             has_leader: leader.is_some(),
+            states: (self.nodes().into_iter())
+                .filter_map(|node| self.state_file_in(&self.config.folder, node))
+                .collect(),
             members: members.iter().map(|member| member.id).collect(),
             log: leader
                 .or(longest)

@@ -1,10 +1,12 @@
 //! The operator puts earlier copies of folders back, and deletes the data of nodes that run.
 
+use std::collections::BTreeSet;
+
 use rand::RngExt;
 
 use super::ledger::Harm;
 use super::machine::Folder;
-use super::site::Site;
+use super::site::{QUEUE, Site};
 
 /// The number of ticks in a second.
 const SECOND: u64 = 100;
@@ -60,6 +62,7 @@ impl Site {
         }
         let now = self.now();
         self.machines[at].exchange_folder(now, copy);
+        self.forget_erased_items();
         self.start(at);
         behind.iter().for_each(|other| self.start(*other));
         self.pass(2 * SECOND)?;
@@ -94,6 +97,13 @@ impl Site {
             Err(Harm::FalseAlarm(_)) => Ok(()),
             other => other,
         }
+    }
+
+    /// Releases the cluster from the items that no member's folder has any more, as after two slips in a row. No rule can save these.
+    fn forget_erased_items(&mut self) {
+        let folders = self.members.iter().filter_map(|at| self.machines[*at].folder().read());
+        let stored = BTreeSet::from_iter(folders.flat_map(|data| data.items(QUEUE)));
+        self.ledger.of(self.epoch).items.retain(|item| stored.contains(item));
     }
 
     /// Reports whether all members are ready. An earlier slip can prevent that.

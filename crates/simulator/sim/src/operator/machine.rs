@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ftqueue::QueueId;
 use node::Epoch;
 use node::guards::{self, FirstStart, Running, StoredCopy};
 use node::history::Naming;
@@ -10,8 +11,11 @@ use node::joining::greeting::Gate;
 use node::joining::{Addresses, Member};
 use node::put_back::Promise;
 use node::wal::{self, Identity, Writer};
-use node::{Node, NodeConfig, NodeInput, NodeOutbox};
-use raft_core::{Config, Configuration, EmptyDisk, Instant, LogIndex, NodeId, Options, Role, Rules, Term, Timing};
+use node::{Node, NodeConfig, NodeInput, NodeOutbox, Replica};
+use raft_core::{
+    Config, Configuration, EmptyDisk, Instant, LogIndex, Machine as _, NodeId, Options, Payload, Role, Rules, Term,
+    Timing,
+};
 
 /// A protection against a slip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +66,20 @@ impl Data {
             snapshot: self.found.snapshot.as_ref(),
             log: &self.found.log,
         }
+    }
+
+    /// Returns the items that the queues have after all entries.
+    pub(super) fn items(&self, qid: QueueId) -> Vec<i64> {
+        let snapshot = self.found.snapshot.as_ref();
+        let restored = snapshot.and_then(|snapshot| Replica::default().restored(snapshot.contents()?.1));
+        let mut machine = restored.unwrap_or_default();
+        for (index, entry) in (self.found.snapshot_index().0 + 1..).zip(&self.found.log) {
+            if let Payload::Command(command) = &entry.payload {
+                machine.apply(LogIndex(index), command);
+            }
+        }
+        let queue = machine.queues().queue(qid);
+        queue.map_or_else(Vec::new, |queue| queue.items.iter().copied().collect())
     }
 
     pub(super) fn last_entry(&self) -> (Term, LogIndex) {
@@ -277,7 +295,7 @@ impl Machine {
             None => self.folders.entry(self.me.id).or_default(),
         };
         if process.may_go_on && self.promise.may_go_on(process.node.core()).is_ok() {
-            process.inputs.push(NodeInput::GoOnAfter(self.promise.term));
+            process.inputs.push(NodeInput::GoOnAfter(self.promise.forgotten_term()));
         }
         process.write(now, folder);
         let mut epoch = EpochGuard::new(process.node.view().term, process.node.view().last_index());

@@ -20,7 +20,7 @@ const DIAL_TICKS: u64 = 5;
 const PUSH_TICKS: u64 = 20;
 /// The number of pushes within which all members must serve after a procedure without a slip.
 const SETTLES_WITHIN: usize = 100;
-const QUEUE: QueueId = QueueId(1);
+pub(super) const QUEUE: QueueId = QueueId(1);
 
 pub(super) struct Site {
     pub(super) random: ChaCha8Rng,
