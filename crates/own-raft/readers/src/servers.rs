@@ -63,9 +63,10 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
     let log_of = BTreeMap::from_iter(parts.iter().map(|(part, newest, _)| (*part, *newest)));
     let logs = Vec::from_iter(BTreeSet::from_iter(log_of.values().copied()));
     let log_names = BTreeMap::from_iter(logs.iter().copied().zip(short_names(scan.files, &logs)));
-    for (number, newest, [has_pre_vote, has_starts]) in parts {
+    let times = times::of_files(parts.iter().map(|(part, newest, _)| (*newest, scan.file(*part))));
+    for ((number, newest, [has_pre_vote, has_starts]), mut times) in parts.into_iter().zip(times) {
         let file = scan.file(number);
-        let (width, mut times) = (file.cut_width(), Times::new(file));
+        let width = file.cut_width();
         let (mut left, mut has_panicked) = (file.lines(), false);
         scan.each_line_by_age(number, times.is_newest_first, |line, whole| {
             left -= 1;

@@ -25,6 +25,14 @@ static TIMESTAMP: LazyLock<Regex> = LazyLock::new(|| {
         .expect("the expression is valid")
 });
 
+/// The end of a time that has a zone.
+static ZONED: LazyLock<Regex> = LazyLock::new(|| {
+    RegexBuilder::new(r":\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d\b)")
+        .unicode(false)
+        .build()
+        .expect("the expression is valid")
+});
+
 /// The time of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Timestamp {
@@ -75,6 +83,15 @@ impl Timestamp {
         Timestamp { at_us, ..self }
     }
 
+    /// Returns the same time of day in a zone, for a time that was written without one.
+    pub(crate) fn in_zone(self, zone_s: i32) -> Timestamp {
+        Timestamp {
+            clock: Clock::wall(zone_s),
+            at_us: (self.at_us - i64::from(zone_s) * 1_000_000).clamp(-Clock::US_MAX, Clock::US_MAX),
+            ..self
+        }
+    }
+
     fn date(self) -> Option<Date> {
         Some(OffsetDateTime::from_unix_timestamp(self.at_us / 1_000_000).ok()?.date())
     }
@@ -101,13 +118,21 @@ pub(crate) fn first(line: &str) -> Option<(Range<usize>, Timestamp)> {
         .find_map(|found| Some((found.range(), parse(found.as_str())?)))
 }
 
+/// Returns the zones of the times in a line, as they are written. This is much faster than to read the times.
+pub(crate) fn zones(line: &str) -> impl Iterator<Item = &str> {
+    let is_of_time = |sign: char| sign.is_ascii_digit() || [':', '.', ','].contains(&sign);
+    ZONED
+        .find_iter(line)
+        .map(move |found| found.as_str().trim_start_matches(is_of_time))
+}
+
 /// How a time is written. This tells the time of a prefix from that of a program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Form {
     /// The sign after the year, if the date begins with one.
     separator: Option<char>,
     has_date: bool,
-    has_zone: bool,
+    pub(crate) has_zone: bool,
 }
 
 /// A time in a line.
@@ -117,10 +142,15 @@ pub(crate) struct Written {
     /// `None` for a number of seconds.
     pub(crate) form: Option<Form>,
     /// Its position in the line.
-    start: usize,
+    pub(crate) start: usize,
 }
 
 impl Written {
+    /// Reports whether it is a time of day without a zone.
+    pub(crate) fn lacks_zone(self) -> bool {
+        self.form.is_some_and(|form| !form.has_zone)
+    }
+
     fn of(found: Match<'_>) -> Option<Written> {
         let (date, time) = found.as_str().split_at(found.as_str().find(':')? - 2);
         let form = Form {

@@ -237,3 +237,93 @@ fn a_panic_has_its_time_after_the_prefix_has_changed_to_summer_time() {
         line("01:59:00", "00:59:00") + &line("03:01:00", "01:01:00") + "Mar 30 03:02:00 one unit[7]: panic: no room\n";
     assert_eq!(times_of(&run_of(&[("own.log", log)]), 3)[0].0, "01:02:00.000");
 }
+
+/// Returns a line of a machine in this zone, behind a prefix.
+fn line_of(form: &str, [level, text]: [&str; 2], moment: Moment, (prefix, zone): (&str, i64)) -> String {
+    let line = moment.write(form).replace("<level>", level).replace("<text>", text);
+    let quoted = format!("{:?}", format!("{line}\n"));
+    let around = Moment { zone, ..moment }.write(prefix);
+    around.replace("<line>", &line).replace("<quoted>", &quoted) + "\n"
+}
+
+const BARE: (&str, i64) = ("<line>", 0);
+
+#[track_caller]
+fn assert_shown(run: &Run, number: u32, moment: Moment, log: &str) {
+    let times = Vec::from_iter(times_of(run, number).into_iter().map(|(text, _)| text));
+    assert_eq!(times, [moment.write("<time>.<ms>")], "line {number} of\n{log}");
+}
+
+#[test]
+fn a_time_without_a_zone_is_in_the_zone_that_other_lines_of_its_file_name() {
+    let zones = &ZONES[..sweep::size(1, ZONES.len())];
+    let has_zone = |format: &Format| format.0.contains("<zo");
+    let formats = || FORMATS.into_iter().filter(|format| !format.0.contains("<unix>"));
+    let pairs = formats().flat_map(|main| formats().map(move |other| (main, other)));
+    let mixed = pairs.filter(|(main, other)| has_zone(main) != has_zone(other));
+    for (case, (main, other)) in mixed.enumerate() {
+        let prefixes = PREFIXES.into_iter().cycle().skip(case);
+        let prefixes = prefixes.take(sweep::size(3, PREFIXES.len())).chain([BARE.0]);
+        for (prefix, zone) in prefixes.flat_map(|prefix| zones.iter().map(move |zone| (prefix, *zone))) {
+            for (prefix_zone, position) in [(zone, 0), (zone, 2), (0, 1), (-180, 2)] {
+                let mut lines = vec![(main.0, [main.1[0], main.2[0]]), (main.0, [main.1[1], main.2[1]])];
+                lines.insert(position, (other.0, [other.1[1], "something is slow"]));
+                lines.push(("<text>", ["", "panic: no room"]));
+                let moment = |number: u32| Moment {
+                    ms: i64::from(number) * 2_000,
+                    zone,
+                };
+                let write = |(number, (form, words))| line_of(form, words, moment(number), (prefix, prefix_zone));
+                let log = String::from_iter((1..).zip(lines).map(write));
+                // The other line can be from another system.
+                let mut runs = try_read(&[("own.log", &log)], None).unwrap().runs.into_iter();
+                let run = runs.find(|run| !observed::reigns(run).is_empty()).expect(&log);
+                (1..4).for_each(|number| assert_shown(&run, number, moment(number), &log));
+                assert_shown(&run, 4, moment(if prefix.contains("<time>") { 4 } else { 3 }), &log);
+            }
+        }
+    }
+}
+
+#[test]
+fn one_line_with_a_zone_does_not_part_a_long_log_from_the_others() {
+    let (plain, zoned) = (FORMATS[0].0, FORMATS[2].0);
+    let at = |ms, zone| Moment { ms, zone };
+    let leads = |id: &str, term: i64, form, moment| {
+        let level = if form == plain { "I" } else { "info" };
+        let text = format!("{} became leader at term {term}", id.repeat(16));
+        line_of(form, [level, &text], moment, BARE)
+    };
+    let filler = line_of(plain, ["I", "all is well"], at(2_000, 120), BARE).repeat(500);
+    let warning = line_of(zoned, ["warn", "something is slow"], at(2_000, 120), BARE);
+    let mixed = leads("a", 1, plain, at(1_000, 120)) + &filler + &warning + &filler;
+    let run = run_of(&[
+        ("a.log", mixed),
+        ("b.log", leads("b", 2, plain, at(3_000, 120))),
+        ("c.log", leads("c", 3, zoned, at(4_000, -420))),
+        ("d.log.1", leads("d", 4, plain, at(5_000, 345))),
+        ("d.log", leads("d", 5, zoned, at(6_000, 345))),
+    ]);
+    assert_shown(&run, 502, at(2_000, 120), "a.log");
+    let since = observed::reigns(&run).into_iter().map(|reign| reign.term);
+    assert_eq!(Vec::from_iter(since.flatten()), [1, 2, 3, 4, 5]);
+    assert_eq!(run.span().1 - run.span().0, 5_000_000);
+}
+
+#[test]
+fn a_line_without_a_time_has_that_of_the_line_before_it() {
+    for (form, [info, _], [leads, _]) in FORMATS.into_iter().filter(|format| !format.0.contains("<unix>")) {
+        for between in ["", "\n", "goroutine 1 [running]:\n  valid until 2040-01-01 01:02:03\n"] {
+            let at = |ms| Moment { ms, zone: 120 };
+            let line = |ms, text| line_of(form, [info, text], at(ms), BARE);
+            let before = line(1_000, leads) + &line(5_000, "all is well") + &line(9_000, "all is well") + between;
+            let log = before.clone() + "[WARNING] a flag is deprecated\n" + &line(12_000, "all is well");
+            let number = before.lines().count() as u32 + 1;
+            assert_shown(&run_of(&[("own.log", &log)]), number, at(9_000), &log);
+            if !between.contains("2040") {
+                let reversed = String::from_iter(log.lines().rev().map(|line| format!("{line}\n")));
+                assert_shown(&run_of(&[("own.log", &reversed)]), 2, at(9_000), &reversed);
+            }
+        }
+    }
+}
