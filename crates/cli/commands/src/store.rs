@@ -20,7 +20,8 @@ use crate::out;
 const EXAMPLES: &str = "Examples:
   ftq store show --id 1 --entries 5
   ftq store show --id 1 --committed --json
-                                       all committed entries, with outcomes
+                                       the committed entries that no snapshot
+                                       has replaced, with outcomes
   ftq store backup --to monday
   ftq store restore --from monday
   ftq store recover --dry-run          if no leader can be elected any more
@@ -38,6 +39,8 @@ pub(crate) struct Store {
 #[derive(Debug, Subcommand)]
 enum StoreCommand {
     /// Prints the term, the vote, the snapshot and the entries of the log
+    ///
+    /// Entries that a snapshot has replaced are not listed.
     ///
     /// The nodes can run meanwhile. A committed entry has an outcome: `applied`, `refused`, or `duplicate` for a
     /// write that a client has sent again. Only an applied one has changed the queues. A node stores how far its log

@@ -61,6 +61,13 @@ fn a_cluster_continues_from_a_backup() {
     }
     let size = Operation::Read(Read::Qsize { qid });
     assert_eq!(client.submit(size, PATIENCE).result, Ok(Answer::Size(0)));
+    servers.wait_for_all();
+    let (code, printed) = servers.store(&["show"]);
+    assert!(code == 0 && printed.contains("push 1 45"), "{printed}");
+    let mut terms = printed
+        .split("term ")
+        .map(|rest| rest.bytes().take_while(u8::is_ascii_digit));
+    assert!(terms.all(|digits| digits.count() < 6), "{printed}");
 }
 
 /// Node 1 lacks an item, and could elect a leader together with a new, empty node. Data of the first release learns its members at its next start.

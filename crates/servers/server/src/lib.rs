@@ -64,5 +64,5 @@ mod to_client;
 mod unavailable;
 mod waiting;
 
-pub use term_name::term_name;
+pub use term_name::{short_term, term_name};
 pub use to_client::ToClient;

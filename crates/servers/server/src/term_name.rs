@@ -6,9 +6,11 @@ use raft_core::Term;
 pub fn term_name(term: Term) -> String {
     match term.epoch() {
         0 => term.to_string(),
-        epoch => format!(
-            "term {} after the restore or recovery",
-            term.0 - Term::first_of_epoch(epoch).0
-        ),
+        _ => format!("{} after the restore or recovery", short_term(term)),
     }
+}
+
+/// Returns a term as it counts from the last restore or recovery, for a list that names that only once.
+pub fn short_term(term: Term) -> Term {
+    Term(term.0 - Term::first_of_epoch(term.epoch()).0)
 }

@@ -8,13 +8,15 @@ use raft_core::{Entry, LogIndex, NodeId, Payload};
 use serde_json::{Value, json};
 use server::config::ClusterConfig;
 use server::store::{Outcome, Store, StoredState};
+use server::{short_term, term_name};
 
 use crate::out;
 
 pub(super) const EXAMPLES: &str = "Examples:
   ftq store show --id 1 --committed --json > committed.json
                                  index, term, command and outcome of each
-                                 committed entry of node 1
+                                 committed entry of node 1 that no snapshot
+                                 has replaced
   ftq store show --entries 5     the last five entries of each node
   ftq store show --data monday   the data in a backup";
 
@@ -26,7 +28,7 @@ pub(super) struct Flags {
     /// Prints only the last N entries (default: 20, or all with --committed)
     #[arg(long, value_name = "N")]
     entries: Option<usize>,
-    /// Prints the entries that the node knows to be committed, and no others
+    /// Prints the entries that the node knows to be committed, except those that a snapshot has replaced
     #[arg(long)]
     committed: bool,
     /// Prints one JSON object
@@ -112,7 +114,9 @@ impl Shown {
         };
         let mut text = format!(
             "{}: {}, {voted}; storage = \"{}\"\n",
-            state.node, state.hard_state.term, state.storage
+            state.node,
+            term_name(state.hard_state.term),
+            state.storage
         );
         if let Some((index, configuration)) = state.configuration() {
             text += &format!("  members since entry {}: {configuration}\n", index.0);
@@ -128,12 +132,15 @@ impl Shown {
             text += &format!(
                 "  a snapshot replaces the entries up to {} of {}: {}\n",
                 snapshot.last_included_index.0,
-                snapshot.last_included_term,
+                term_name(snapshot.last_included_term),
                 out::counted(self.queues as u64, "queue")
             );
         }
         if self.positions.start > 0 {
             text += &format!("  … {} earlier\n", out::counted(self.positions.start as u64, "entry"));
+        }
+        if state.hard_state.term.epoch() > 0 {
+            text += "  terms count from the restore or recovery; entries from before it have term 0\n";
         }
         for (index, entry, outcome) in self.entries() {
             let result = match outcome {
@@ -145,7 +152,7 @@ impl Shown {
             text += &format!(
                 "  {:>6}  {}  {}{result}\n",
                 index.0,
-                entry.term,
+                short_term(entry.term),
                 text_of(&entry.payload)
             );
         }
