@@ -42,11 +42,16 @@ fn text_at(url: &str) -> Option<String> {
 }
 
 /// Makes the first node log so many refused connections that it leaves lines out. Returns their number, as its metric has it.
+///
+/// Each connection asks for another node, because a node does not log a reason that it has logged lately.
 fn overfill_log(servers: &Servers) -> u64 {
     let mut stranger = ClusterConfig::clone(&servers.config);
-    stranger.name = "another cluster".to_owned();
     eventually(WITHIN, "lines are left out", || {
-        (0..100).for_each(|_| assert!(check_node(&stranger, NodeId(1)).is_err()));
+        for id in (10..250).map(NodeId) {
+            stranger.nodes[0].id = id;
+            let refusal = check_node(&stranger, id).unwrap_err();
+            assert!(refusal.contains("but this is"), "{refusal}");
+        }
         let metrics = text_at(&format!("{}/metrics", addresses(servers)[0]))?;
         let mut lines = metrics.lines();
         let count = lines.find_map(|line| line.strip_prefix("ftqueue_log_lines_omitted_total "));
@@ -78,6 +83,22 @@ fn a_log_that_flows_again_says_how_many_lines_it_lacks() {
     servers.ask("create_queue 7");
     let notice = format!("WARN {omitted} lines are missing here");
     assert!(errors.lines().any(|line| line.unwrap().contains(&notice)));
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn a_client_of_another_cluster_does_not_fill_the_log() {
+    let servers = Servers::new(1);
+    let (mut node, [_, errors]) = start_blocked(&servers, &["node", "--id", "1"]);
+    servers.wait_until_ready(1);
+    let mut stranger = ClusterConfig::clone(&servers.config);
+    stranger.name = "another cluster".to_owned();
+    (0..20).for_each(|_| assert!(check_node(&stranger, NodeId(1)).is_err()));
+    let reader = std::thread::spawn(|| Vec::from_iter(errors.lines().map(Result::unwrap)));
+    node.stop("TERM");
+    let mut lines = reader.join().unwrap();
+    lines.retain(|line| line.contains("another cluster"));
+    assert_eq!(lines.len(), 1, "{lines:?}");
 }
 
 /// A founder without data ends when another node says that a person has added founders to the file.

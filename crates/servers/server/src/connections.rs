@@ -10,12 +10,12 @@ use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::SyncSender;
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::extract::State;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use axum::{Extension, Router};
 use node::codec::{self, FRAME_BYTES_MAX};
 use node::protocol::{Reply, Request, RequestId, ToNode};
 use raft_core::NodeId;
@@ -34,6 +34,7 @@ use crate::metrics::{self, Metrics};
 use crate::observers::Observers;
 use crate::platform::Arrival;
 use crate::relay::{self, ASK_RELAY};
+use crate::repeats::Repeats;
 use crate::roster::{ASK_ROSTER, ASK_SETTINGS, WAITS};
 use crate::shutdown::{GRACE, Shutdown};
 use crate::sockets::{READ_BYTES, SEND_MAX, left, receive, send, send_all};
@@ -80,7 +81,7 @@ pub(crate) fn routes(context: Arc<ConnectionContext>) -> Router {
         ([(header::CONTENT_TYPE, metrics::CONTENT_TYPE)], context.metrics.text())
     };
     Router::new()
-        .route("/cluster", get(upgrade))
+        .route("/cluster", get(upgrade).layer(Extension(Repeats::default())))
         .route("/metrics", get(metrics_text))
         .with_state(context)
 }
@@ -108,6 +109,7 @@ pub(crate) async fn ask_node(context: &ConnectionContext, body: Request) -> Opti
 /// Makes an HTTP connection a WebSocket, for a peer, a client or an observer.
 async fn upgrade(
     State(context): State<Arc<ConnectionContext>>,
+    Extension(reasons): Extension<Repeats>,
     headers: HeaderMap,
     upgrade: WebSocketUpgrade,
 ) -> Response {
@@ -122,6 +124,7 @@ async fn upgrade(
         .on_upgrade(|socket| async move {
             if let Err(why) = serve_socket(&context, socket).await
                 && why != left()
+                && reasons.is_due(&why.0, Instant::now())
             {
                 tracing::info!("a connection ended: {why}");
             }

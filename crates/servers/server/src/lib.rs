@@ -47,6 +47,7 @@ mod platform;
 pub mod probe;
 pub mod process;
 mod relay;
+mod repeats;
 pub mod roster;
 pub mod shutdown;
 pub mod site_files;
