@@ -62,7 +62,7 @@ impl Site {
         }
         let now = self.now();
         self.machines[at].exchange_folder(now, copy);
-        self.forget_erased_items();
+        self.forget_erased_items(at);
         self.start(at);
         behind.iter().for_each(|other| self.start(*other));
         self.pass(2 * SECOND)?;
@@ -99,9 +99,13 @@ impl Site {
         }
     }
 
-    /// Releases the cluster from the items that no member's folder has any more, as after two slips in a row. No rule can save these.
-    fn forget_erased_items(&mut self) {
-        let folders = self.members.iter().filter_map(|at| self.machines[*at].folder().read());
+    /// Releases the cluster from the items that no voter's folder has any more, as the manual does. That takes two slips in a row, or the
+    /// only voter. The voters are those in the state file of the machine `at`.
+    fn forget_erased_items(&mut self, at: usize) {
+        let voters = &self.machines[at].promise.voters;
+        let members = self.members.iter().map(|member| &self.machines[*member]);
+        let voting = members.filter(|machine| voters.is_empty() || voters.contains(&machine.me.id));
+        let folders = voting.filter_map(|machine| machine.folders.get(&machine.me.id)?.read());
         let stored = BTreeSet::from_iter(folders.flat_map(|data| data.items(QUEUE)));
         self.ledger.of(self.epoch).items.retain(|item| stored.contains(item));
     }
