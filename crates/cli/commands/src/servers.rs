@@ -413,7 +413,7 @@ fn create_local_config(file: &Path, nodes: usize, storage: StorageKind) -> Resul
     create_config(file, &addresses, storage)
 }
 
-/// Creates a cluster on this machine, in a folder without one. Returns it with a supervisor that has started no node yet.
+/// Creates a cluster for a measurement, in a folder without one. Returns it with a supervisor that has started no node yet.
 ///
 /// # Errors
 /// As [`create_local_config`].
@@ -423,7 +423,8 @@ pub(crate) fn new_cluster(
     storage: StorageKind,
 ) -> Result<(Arc<ClusterConfig>, Supervisor), String> {
     let file = folder.join(cluster_file::FILE);
-    create_local_config(&file, nodes, storage)?;
+    let addresses = config::spare_addresses(nodes).map_err(|error| error.to_string())?;
+    create_config(&file, &addresses, storage)?;
     let config = ClusterConfig::read(&file).map_err(|error| error.to_string())?;
     let program = env::current_exe().map_err(|error| format!("the path of this program is unknown: {error}"))?;
     Ok((Arc::new(config), Supervisor::new(&program, &file)))

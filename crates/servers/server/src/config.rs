@@ -313,7 +313,23 @@ const USUAL_TIMING_NODES_MAX: usize = 15;
 /// # Errors
 /// The machine has too few free ports.
 pub fn free_addresses(nodes: usize) -> Result<Vec<(String, u16)>, ConfigError> {
-    let addresses: Vec<_> = free_ports()
+    free_addresses_from(DEFAULT_PORT, nodes)
+}
+
+/// Returns such addresses for a cluster that exists only during a measurement. They begin at a random port, because a new cluster of a person
+/// can take the usual ones before the nodes listen.
+///
+/// # Errors
+/// The machine has too few free ports, or no random numbers.
+pub fn spare_addresses(nodes: usize) -> Result<Vec<(String, u16)>, ConfigError> {
+    /// Systems give higher ports to outgoing connections.
+    const PORTS: std::ops::Range<u16> = 10_000..25_000;
+    let random = u16::from_le_bytes(system::random().map_err(ConfigError)?);
+    free_addresses_from(PORTS.start + random % (PORTS.end - PORTS.start), nodes)
+}
+
+fn free_addresses_from(first: u16, nodes: usize) -> Result<Vec<(String, u16)>, ConfigError> {
+    let addresses: Vec<_> = free_ports(first)
         .take(nodes)
         .map(|port| ("127.0.0.1".to_owned(), port))
         .collect();
@@ -384,8 +400,8 @@ pub fn new_cluster_toml(
 }
 
 /// Returns the ports of this machine that are free now.
-fn free_ports() -> impl Iterator<Item = u16> {
-    (DEFAULT_PORT..=u16::MAX).filter(|port| std::net::TcpListener::bind(("127.0.0.1", *port)).is_ok())
+fn free_ports(first: u16) -> impl Iterator<Item = u16> {
+    (first..=u16::MAX).filter(|port| std::net::TcpListener::bind(("127.0.0.1", *port)).is_ok())
 }
 
 fn check_nodes(nodes: &[Member]) -> Result<(), ConfigError> {

@@ -35,7 +35,7 @@ impl Containers {
         let folder = folder.canonicalize().map_err(failed)?;
         let owner = os::owner(&fs::metadata(&folder).map_err(failed)?);
         let (user, group) = owner.ok_or_else(|| format!("`--against compose` {}", os::NEEDS_UNIX))?;
-        let addresses = config::free_addresses(cluster.nodes.into()).map_err(|error| error.to_string())?;
+        let addresses = config::spare_addresses(cluster.nodes.into()).map_err(|error| error.to_string())?;
         let named = addresses
             .iter()
             .zip(1..)

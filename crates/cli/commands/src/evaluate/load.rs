@@ -29,7 +29,11 @@ pub(super) fn create_queues(client: &ClusterClient, queues: usize) -> Result<Vec
         let create = Operation::Write(Write::CreateQueue { label: Label(label) });
         match client.submit(create, START_MAX).result {
             Ok(Answer::Qid(qid)) => Ok(qid),
-            other => Err(format!("no queue can be created: {other:?}")),
+            Err(why) => Err(format!(
+                "the nodes have created no queue within {} s: {why}",
+                START_MAX.as_secs()
+            )),
+            Ok(other) => Err(format!("no queue can be created: the answer is {other:?}")),
         }
     });
     made.collect()
