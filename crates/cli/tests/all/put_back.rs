@@ -46,6 +46,14 @@ pub(crate) fn push_to(nodes: &[(&Machine, u8)]) {
     }
 }
 
+/// Lets a single node store an item, copies its folder, and lets it store a second one.
+fn outgrow_copy(machine: &Machine) {
+    drop(serve([machine]));
+    keep_copy(machine, 1);
+    let _node = machine.start("--id 1");
+    push_to(&[(machine, 1)]);
+}
+
 #[test]
 #[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_node_whose_folder_was_put_back_elects_nobody_until_it_has_caught_up() {
@@ -120,11 +128,7 @@ fn a_cluster_whose_folders_were_all_put_back_goes_on_with_the_best_of_them() {
 #[test]
 fn a_single_node_goes_on_from_the_folder_that_was_put_back() {
     let [a] = Machine::several(1);
-    drop(serve([&a]));
-    keep_copy(&a, 1);
-    let node = a.start("--id 1");
-    push_to(&[(&a, 1)]);
-    drop(node);
+    outgrow_copy(&a);
     put_back(&a, 1);
     let node = a.start("--id 1");
     node.says(PUT_BACK);
@@ -210,11 +214,7 @@ fn a_running_node_writes_its_state_file_again() {
 #[test]
 fn neither_a_recovery_nor_a_backup_relies_on_a_folder_that_was_put_back() {
     let [a] = Machine::several(1);
-    drop(serve([&a]));
-    keep_copy(&a, 1);
-    let node = a.start("--id 1");
-    push_to(&[(&a, 1)]);
-    drop(node);
+    outgrow_copy(&a);
     assert!(!a.ftq(0, "store recover --dry-run").contains("may be lost"));
     put_back(&a, 1);
     let (_, warning) = a.command("store backup --to monday").code_and_text();
@@ -251,11 +251,7 @@ fn founders_that_were_put_back_do_not_go_on_without_a_voter_that_has_joined_sinc
 fn a_node_that_would_vote_at_once_refuses_a_folder_that_was_put_back() {
     let [a] = Machine::several(1);
     set(&[&a], |text| text + "\n[extensions]\nrejoin_as_learner = false\n");
-    drop(serve([&a]));
-    keep_copy(&a, 1);
-    let node = a.start("--id 1");
-    push_to(&[(&a, 1)]);
-    drop(node);
+    outgrow_copy(&a);
     put_back(&a, 1);
     for _ in 0..2 {
         let refusal = a.ftq(2, "node --id 1");
