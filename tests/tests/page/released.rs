@@ -205,7 +205,13 @@ fn the_link_of_a_dare_plays_and_a_dare_that_was_won_counts_as_won() {
         says(page, "#side-by-side[open]", "FTQueue shows Raft");
         page.click("#side-by-side[open] [data-do=pair-skip]");
         says(page, ".pair-ending", "With the rule, the same moves do no harm.");
-        assert_eq!(page.text(".notices"), "");
+        // The run without the rule has a violation. Any further notice would say that it was rebuilt differently.
+        says(page, ".notices", "This guarantee is violated");
+        assert_eq!(
+            page.text(".notices"),
+            "This guarantee is violated: A committed entry is on the disks of a majority, and stays there. The rule “require more than \
+             half” (Raft §5.2) would have prevented this violation.\nWhat if…"
+        );
 
         page.load(&format!("{}icons/icon.svg", page.address()));
         store_keys(page, &read_json(LATEST, "dare-local-storage.json"));
