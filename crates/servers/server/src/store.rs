@@ -221,7 +221,10 @@ impl<'a> Store<'a> {
     /// Returns the kind of storage in a folder that has complete data.
     fn only_kind(self, folder: &Path, node: NodeId) -> Result<StorageKind, String> {
         self.files.check_restored(folder, node)?;
-        match self.files.kinds_in(folder)[..] {
+        // A running node can change its log file between the looks at the two, so that both seem empty.
+        const LOOKS_MAX: usize = 10;
+        let mut looks = (0..LOOKS_MAX).map(|_| self.files.kinds_in(folder));
+        match looks.find(|kinds| !kinds.is_empty()).unwrap_or_default()[..] {
             [] if self.files.exists(folder) => Err(format!("{node} has no data")),
             [] => Err(format!("{node} has no data: there is no folder {}", folder.display())),
             [kind] => Ok(kind),
