@@ -29,7 +29,7 @@ use crate::activity::{State, state_file};
 use crate::config::{ClusterConfig, Member, StorageKind};
 use crate::files::{COPY, Files, LOCK, SYSTEM};
 use crate::log_files::owner_of;
-use crate::sqlite;
+use crate::{sqlite, system};
 
 pub(crate) use damage::Damage;
 pub use outcomes::Outcome;
@@ -239,9 +239,19 @@ impl<'a> Store<'a> {
         copy.as_copy().doubt(latest.as_copy(), self.first_addresses(copy))
     }
 
-    /// Reads the state file of a node in the folder of a cluster.
+    /// Returns the state of a node when it last ran here.
+    pub(crate) fn last_state(self, node: NodeId) -> Option<State> {
+        self.state_file_in(&self.config.folder, node)
+    }
+
+    /// Reads the state file of a node in the folder of a cluster. A file that is damaged or too long counts as missing.
     fn state_file_in(self, folder: &Path, node: NodeId) -> Option<State> {
-        serde_json::from_slice(&self.files.0.read(&state_file(folder, node)).ok()?).ok()
+        let file = state_file(folder, node);
+        if self.files.0.length(&file)? > system::FILE_BYTES_MAX {
+            return None;
+        }
+        let bytes = self.files.0.read(&file).ok()?;
+        serde_json::from_str(&system::Encoding::detect(&bytes).decode(&bytes).ok()?).ok()
     }
 
     /// Returns where to look for the address of a copy whose log has none. After a move, `cluster.toml` has the new address, also for the

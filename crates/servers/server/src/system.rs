@@ -8,7 +8,7 @@ use std::thread;
 use tokio::runtime::{Builder, Runtime};
 
 /// The maximum length of a configuration file, in bytes. A cluster of 99 nodes with long names needs a tenth of it.
-const FILE_BYTES_MAX: u64 = 256 * 1024;
+pub(crate) const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 /// Starts a thread.
 pub(crate) fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> Result<(), String> {

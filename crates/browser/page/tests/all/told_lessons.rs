@@ -18,7 +18,7 @@ pub(crate) fn open(name: &str) -> Tab {
     open_at(name, Default::default())
 }
 
-/// Opens a lesson as a learner who has been there before.
+/// Opens a lesson at a stored bookmark.
 pub(crate) fn open_at(name: &str, bookmark: page_protocol::Bookmark) -> Tab {
     let path = format!(
         "{}/../../../www/texts/en/lessons/{name}.txt",

@@ -11,7 +11,6 @@ use raft_core::{EmptyDisk, LogIndex, NodeId, Term};
 use tokio::time::timeout;
 
 use super::Options;
-use crate::activity::{State, state_file};
 use crate::address_book::AddressBook;
 use crate::admin::{self, Search};
 use crate::config::{ClusterConfig, Member, StorageKind};
@@ -64,7 +63,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     Arc::make_mut(&mut config).own_port = Some((me.address(), reachable(address)));
     Store::of(&config).check_replaced_members()?;
     let book = AddressBook::open(&config);
-    let state = state_of(&config, me.id);
+    let state = Store::of(&config).last_state(me.id);
     let promise = state.as_ref().and_then(|state| state.promised.as_ref());
     // A folder that was put back has a history, although its node rejoins.
     let is_in_doubt = config.member(me.id).is_ok()
@@ -155,16 +154,11 @@ fn reachable(address: SocketAddr) -> SocketAddr {
     }
 }
 
-/// Returns the state of a node when it last ran here.
-pub(super) fn state_of(config: &ClusterConfig, id: NodeId) -> Option<State> {
-    serde_json::from_str(&system::read_short(&state_file(&config.folder, id)).ok()?).ok()
-}
-
 /// Returns the last known term of each node that has served from this folder.
 pub(super) fn served_terms(config: &ClusterConfig) -> impl Iterator<Item = Term> {
     let nodes = Store::of(config).nodes().into_iter();
     let served = nodes.filter(|id| Files::REAL.has_bytes(&config.folder_of(*id).join(ADDRESSES)));
-    served.filter_map(|id| Some(state_of(config, id)?.term))
+    served.filter_map(|id| Some(Store::of(config).last_state(id)?.term))
 }
 
 /// Returns the other nodes whose entries are in this folder. It reads no data, because that would lock a node out that starts now.
@@ -172,7 +166,9 @@ fn neighbours_with_entries(config: &ClusterConfig, id: NodeId) -> impl Iterator<
     Store::of(config).nodes().into_iter().filter(move |other| {
         let folder = config.folder_of(*other);
         let has_served = folder.join(ADDRESSES).exists()
-            || state_of(config, *other).is_some_and(|it| it.last_index > LogIndex::ZERO);
+            || Store::of(config)
+                .last_state(*other)
+                .is_some_and(|it| it.last_index > LogIndex::ZERO);
         *other != id && has_served && !Files::REAL.kinds_in(&folder).is_empty()
     })
 }

@@ -5,9 +5,9 @@ use node::guards::StoredCopy;
 use node::put_back::{Lack, Promise};
 use raft_core::LogIndex;
 
-use super::prepare::state_of;
 use crate::activity::state_file;
 use crate::config::{ClusterConfig, StorageKind};
+use crate::store::Store;
 use crate::waiting::{Reason, lacking};
 
 /// Returns the promise of a node that has just booted, held against its data.
@@ -16,7 +16,9 @@ use crate::waiting::{Reason, lacking};
 /// The data lacks a part of it, and nothing would keep the node from voting.
 pub(super) fn promise_at_boot(config: &ClusterConfig, node: &Node) -> Result<Promise, String> {
     let data = StoredCopy::of(&node.view());
-    let state = state_of(config, data.node).filter(|_| config.storage != StorageKind::Memory);
+    let state = Store::of(config)
+        .last_state(data.node)
+        .filter(|_| config.storage != StorageKind::Memory);
     let promise = state.map_or_else(Promise::default, |state| state.promise_against(data));
     if !config.features.rejoin_as_learner
         && data.last_entry().1 == LogIndex::ZERO

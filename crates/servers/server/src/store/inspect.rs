@@ -10,10 +10,10 @@ use node::wal::HEADER_BYTES;
 use raft_core::{LogIndex, NodeId};
 
 use super::{Owner, ReadError, Store, StoredState};
-use crate::activity::{State, state_file};
+use crate::activity::State;
 use crate::config::StorageKind;
 use crate::log_files::{self, FLUSHED_FILE};
-use crate::{sqlite, system};
+use crate::sqlite;
 
 /// How often the log files of a running node are read before the reader gives up.
 const READS_MAX: usize = 50;
@@ -69,11 +69,11 @@ impl Store<'_> {
     ) -> Result<StoredState, ReadError> {
         // These come first: an entry that is read earlier may be replaced before its index is committed.
         let applied = self.applied_in(folder, storage);
-        let reported = system::read_short(&state_file(&self.config.folder, node)).unwrap_or_default();
+        let reported = self.last_state(node);
         let mut state = read()?;
-        let known = match serde_json::from_str(&reported) {
+        let known = match reported {
             // The log files of earlier versions do not say how far they are applied.
-            Ok(reported) if applied == LogIndex::ZERO => proven_by(&reported, &state),
+            Some(reported) if applied == LogIndex::ZERO => proven_by(&reported, &state),
             _ => applied,
         };
         state.committed = known.clamp(state.snapshot_index(), state.last_entry().1);

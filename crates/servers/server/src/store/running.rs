@@ -62,7 +62,7 @@ impl Store<'_> {
         Ok(Present {
             has_leader: leader.is_some(),
             states: (self.nodes().into_iter())
-                .filter_map(|node| self.state_file_in(&self.config.folder, node))
+                .filter_map(|node| self.last_state(node))
                 .collect(),
             members: members.iter().map(|member| member.id).collect(),
             log: leader
