@@ -11,6 +11,7 @@ use raft_core::{EmptyDisk, LogIndex, NodeId, Term};
 use tokio::time::timeout;
 
 use super::Options;
+use crate::activity::State;
 use crate::address_book::AddressBook;
 use crate::admin::{self, Search};
 use crate::config::{ClusterConfig, Member, StorageKind};
