@@ -4,11 +4,14 @@
 
 use wasm_bindgen::prelude::*;
 
-use crate::control::app::{App, LinkKind, app, link};
-use crate::control::learn::learning::Topic;
-use crate::control::nodes::cluster_slot::ClusterSlot;
-use crate::control::nodes::previous_page;
-use crate::control::{browser, stored_settings};
+use crate::model::{Browser, Input, LinkKind, Opening};
+use crate::shell::host::{self, model};
+use crate::shell::layout::{self, Preset};
+use crate::shell::learn::learning::Topic;
+use crate::shell::nodes::{cluster_slot, other_cluster, previous_page};
+use crate::shell::sharing::link;
+use crate::shell::signals::signals;
+use crate::shell::{browser, effects, frames, storage_watch, stored_settings};
 use crate::views::layout::lazy_views;
 use crate::views::ring::painter;
 
@@ -30,37 +33,55 @@ async fn open() -> Result<(), String> {
     } else if matches!(Topic::in_address(), Topic::Named(_) | Topic::Linked(_)) {
         browser::show_start_message("Opening the lesson…");
     }
-    let (slot, refused) = ClusterSlot::acquire().await;
-    let before = previous_page::how_it_ended(&slot, refused.is_some());
-    let is_cluster_handled = slot.beside.is_some() || refused.is_some();
-    let (mut settings, changed) = stored_settings::load(&slot.settings_key(), is_cluster_handled);
-    if let Some(nodes) = browser::processes().or(slot.beside.as_ref().map(|(_, nodes)| *nodes)) {
+    let (mut home, refused) = cluster_slot::acquire().await;
+    let before = previous_page::how_it_ended(&home, refused.is_some());
+    let is_cluster_handled = home.beside.is_some() || refused.is_some();
+    let (mut settings, changed) = stored_settings::load(&home.settings_key(), is_cluster_handled);
+    if let Some(nodes) = browser::processes().or(home.beside.as_ref().map(|(_, nodes)| *nodes)) {
         settings.nodes = nodes;
     }
-    let found = slot.find_epoch(settings.nodes).await;
-    let last_stored = slot.last_stored_node(settings.nodes).await;
-    let app = App::open(slot, settings)?;
-    if let Some(last) = browser::last_process().or(last_stored) {
-        app.expect_logs(settings.nodes.max(last));
-    }
+    let found = cluster_slot::find_epoch(home.root(settings.nodes)).await;
+    home.epoch = found.clone().unwrap_or_default();
+    let last_stored = cluster_slot::last_stored_node(&home, settings.nodes).await;
+    let is_recorded = !stored_settings::address_says("record", "no");
+    let opening = Opening {
+        build: worker::BUILD,
+        seed: browser::seed(),
+        home,
+        earlier_nodes: browser::last_process().or(last_stored),
+        settings,
+        tempo: Preset::of_document().tempo(),
+        unfolded: layout::unfolded(),
+        is_recorded,
+        browser: Browser {
+            has_processes: browser::processes().is_some(),
+            has_fixed_speed: stored_settings::address_has("speed"),
+            ..Browser::default()
+        },
+    };
+    host::open(opening, effects::carry_out)?;
+    signals();
+    host::look_at_browser();
     painter::show();
     catch_up_on_return();
-    app.touch();
-    app.draw();
-    if stored_settings::address_says("record", "no") {
-        app.disable_recorder();
+    frames::touch();
+    frames::draw();
+    if !is_recorded && link().is_some() {
+        host::notify(
+            "The run in this address was not opened: with record=no there is no recorder. Remove record=no from the address to see the run.".to_owned(),
+        );
     }
-    app.watch_files();
+    storage_watch::watch_files();
     for text in [before, refused, changed].into_iter().flatten() {
-        app.notify(text);
+        host::notify(text);
     }
     let is_for_episode = link().is_some_and(|(kind, _)| kind != LinkKind::Instant) && browser::processes().is_none();
     match found {
         // Without a readable epoch record, nodes could start with empty logs and forget their votes.
-        Err(why) => app.notify(format!("The nodes were not started: {why}.")),
-        Ok(()) if settings.start_all && is_for_episode => start_when_shown(),
-        Ok(()) if settings.start_all => app.start_initial_nodes(),
-        Ok(()) => {}
+        Err(why) => host::notify(format!("The nodes were not started: {why}.")),
+        Ok(_) if settings.start_all && is_for_episode => start_when_shown(),
+        Ok(_) if settings.start_all => other_cluster::start_initial_nodes(),
+        Ok(_) => {}
     }
     lazy_views::fetch_in_time();
     Ok(())
@@ -69,10 +90,10 @@ async fn open() -> Result<(), String> {
 /// Starts the nodes when the page first shows them. An election would change the logs of a person who only watches a link.
 fn start_when_shown() {
     let has_started = std::cell::Cell::new(false);
-    app().on_frame(move || {
-        if !has_started.get() && !app().shows_past() && browser::find("[data-link]").is_none() {
+    frames::on_frame(move || {
+        if !has_started.get() && !model().shows_past() && browser::find("[data-link]").is_none() {
             has_started.set(true);
-            browser::spawn(async { app().start_initial_nodes() });
+            browser::spawn(async { other_cluster::start_initial_nodes() });
         }
     });
 }
@@ -83,11 +104,10 @@ fn start_when_shown() {
 /// were.
 fn catch_up_on_return() {
     let back = || {
+        host::look_at_browser();
         if !browser::document().hidden() {
-            app().now();
-            app().serve_clients();
-            app().touch();
-            app().check_for_new_build();
+            host::input(Input::Returned);
+            effects::check_for_new_build();
         }
     };
     browser::on(&browser::document(), "visibilitychange", back);

@@ -7,5 +7,4 @@ pub mod live_story;
 pub mod log_table;
 pub mod needs;
 pub mod pace;
-pub mod player;
 pub mod queue_items;

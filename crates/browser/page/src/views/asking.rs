@@ -16,11 +16,13 @@ use wasm_bindgen::JsCast;
 use web_sys::{DomRect, Element, Event, MouseEvent, PointerEvent};
 
 use super::common::widgets::{act, flag, pressed, text};
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::why::Questions;
+use crate::model::Command;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
+use crate::shell::why::Questions;
 use crate::state::inside::selection::{Selection, SideTab};
-use crate::state::stage::player::Command;
 use crate::state::why::completed;
 
 /// How long a press lasts until it is a question, in wall milliseconds.
@@ -67,7 +69,7 @@ pub(super) fn ask_in_picture(selector: &'static str, pick: impl Fn(&DomRect, f64
 /// The control. It appears once there is something to ask about.
 #[component]
 pub(super) fn WhyButton() -> impl IntoView {
-    let is_early = flag(|app| app.is_untouched());
+    let is_early = flag(|model| model.is_untouched());
     let toggle = act(|| {
         if questions().follows.get_untracked() {
             questions().close()
@@ -94,8 +96,8 @@ pub(super) fn ask_by_key() {
 
 /// Stops at the shown sentence, and explains it.
 fn ask_about_sentence() {
-    if app().slowed().is_some_and(|slowed| !slowed.is_paused) {
-        app().command(Command::PlayOrPause);
+    if model().slowed().is_some_and(|slowed| !slowed.is_paused) {
+        send(PlayerCommand::PlayOrPause);
     }
     prepare_for_card();
     question_views::call(|views| (views.ask_why)(None));
@@ -103,19 +105,18 @@ fn ask_about_sentence() {
 
 /// Reports whether a card is open, and tracks that.
 pub(super) fn is_card_open() -> bool {
-    questions().is_open.get() || app().signals.side_tab.get() == SideTab::Inside
+    questions().is_open.get() || signals().side_tab.get() == SideTab::Inside
 }
 
 /// Opens the card of a node, an entry or a message.
 pub(super) fn open_card(selection: Selection) {
-    let app = app();
     prepare_for_card();
     questions().close_here();
     if let Selection::Message(message) = selection {
-        app.clear_selection();
-        app.request(Request::Grab(message.to, message.id));
+        send(Command::ClearSelection);
+        send(Request::Grab(message.to, message.id));
     }
-    app.select(selection);
+    send(Command::Select(selection));
     browser::focus("#inside");
 }
 
@@ -127,9 +128,9 @@ pub(super) fn message_button(flight: Flight) -> AnyView {
 
 /// Shows a message on its way, and opens its card.
 fn visit_message(flight: &Flight) {
-    let app = app();
-    let halfway = (flight.sent + Duration(flight.ends.since(flight.sent).0 / 2)).min(app.story_end());
-    app.command(Command::LookAt(app.shown_run(), halfway));
+    let model = model();
+    let halfway = (flight.sent + Duration(flight.ends.since(flight.sent).0 / 2)).min(model.story_end());
+    send(PlayerCommand::LookAt(model.shown_run(), halfway));
     open_card(Selection::Message(flight.into()));
 }
 
@@ -268,17 +269,16 @@ fn click(event: MouseEvent) {
 
 /// Asks the question of a value, and shows the answer.
 fn ask(question: &str, source: Option<&Element>) {
-    let app = app();
     // The console lists the calls of the live run, whichever run is shown.
     if source.is_some_and(|source| is_in(source, ".results")) {
-        if app.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE) {
-            app.request(Request::Show(LIVE));
+        if model().shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE) {
+            send(Request::Show(LIVE));
         }
         if source.is_some_and(|source| is_in(source, ".waiting")) {
-            app.command(Command::ShowPresent);
+            send(PlayerCommand::ShowPresent);
         }
     }
-    let question = completed(question, &app.shown());
+    let question = completed(question, model().shown());
     prepare_for_card();
     question_views::call(|views| (views.ask_why)(Some(question)));
 }

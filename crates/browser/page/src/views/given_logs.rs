@@ -8,10 +8,12 @@ use page_protocol::{LogsReport, LogsRun, Request};
 
 use super::common::widgets::{self, Flag, Text, act};
 use super::common::{dialog, log_terms};
-use crate::control::app::app;
-use crate::control::browser::{self, clipboard};
-use crate::control::given_logs::{GivenLogsEditor, linked_in_address};
-use crate::control::learn::learning::learning;
+use crate::model::Command;
+use crate::shell::browser::{self, clipboard};
+use crate::shell::given_logs::{GivenLogsEditor, linked_in_address};
+use crate::shell::host::send;
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
 
 const DIALOG: &str = "logs-dialog";
 
@@ -75,18 +77,18 @@ pub(super) fn start() {
 /// Closes the dialog, and plays a run.
 fn run(wanted: LogsRun) {
     if learning().lesson.with_untracked(Option::is_some) {
-        app().close_lesson();
+        send(Command::CloseLesson);
     }
     // At full speed, the story would jump to its end.
-    let is_told = app().signals.tempo.get_untracked() != story::Tempo::Full;
+    let is_told = signals().tempo.get_untracked() != story::Tempo::Full;
     if is_told {
-        app().await_run();
+        send(Command::AwaitRun);
     }
     setup().run(wanted, move || {
         dialog::close(DIALOG);
         log_terms::show(true);
         if !is_told && !browser::prefers_reduced_motion() {
-            app().request(Request::PlayChanges);
+            send(Request::PlayChanges);
         }
     });
 }

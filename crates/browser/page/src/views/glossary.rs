@@ -14,7 +14,7 @@ use leptos::prelude::*;
 
 use super::common::dialog;
 use super::common::widgets::{self, act};
-use crate::control::browser::{self, site_files};
+use crate::shell::browser::{self, site_files};
 use crate::state::glossary::legend::{DRAWINGS, TIMELINE};
 use crate::state::glossary::{Glossary, Word};
 pub(crate) use popover::{WordPopover, look_again};

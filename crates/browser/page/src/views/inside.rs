@@ -15,7 +15,9 @@ use story::flights::Flight;
 
 use super::asking::questions;
 use super::common::widgets::{flag, text};
-use crate::control::app::{App, app};
+use crate::model::Model;
+use crate::shell::host::model;
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::inside::selection::{Selection, SideTab};
 use instant::InstantPanel;
@@ -35,7 +37,7 @@ enum Subject {
 /// The card of the selection; without one, that of the leader.
 #[component]
 pub(crate) fn Inside() -> impl IntoView {
-    let subject = Memo::new(|_| subject(&app()));
+    let subject = Memo::new(|_| subject(&model()));
     Effect::new(move || {
         let entry = match subject.get() {
             Subject::Entry(id, index) => Some((id, index)),
@@ -45,10 +47,10 @@ pub(crate) fn Inside() -> impl IntoView {
             questions().meant.set(Vec::from_iter(entry));
         }
     });
-    let title = text(|app| match app.signals.selected.get() {
-        _ if app.signals.side_tab.get() != SideTab::Inside => String::new(),
-        Selection::Leader if compares(app) => "Comparison".to_owned(),
-        selection => selection.title(&app.shown()),
+    let title = text(|model| match signals().selected.get() {
+        _ if signals().side_tab.get() != SideTab::Inside => String::new(),
+        Selection::Leader if compares(model) => "Comparison".to_owned(),
+        selection => selection.title(model.shown()),
     });
     let body = move || match subject.get() {
         Subject::Nothing => ().into_any(),
@@ -72,19 +74,19 @@ pub(crate) fn Inside() -> impl IntoView {
             Subject::Nothing | Subject::Cluster => ().into_any(),
         }
     };
-    let is_folded = flag(|app| !app.is_unfolded(Part::Timeline));
+    let is_folded = flag(|model| !model.is_unfolded(Part::Timeline));
     let body = view! { <div>{body}</div><div class="of-instant" hidden=is_folded><InstantPanel /></div> };
     parts::frame("card", title, parts::close, body.into_any(), actions.into_any())
 }
 
-fn subject(app: &App) -> Subject {
-    if app.signals.side_tab.get() != SideTab::Inside {
+fn subject(model: &Model) -> Subject {
+    if signals().side_tab.get() != SideTab::Inside {
         return Subject::Nothing;
     }
-    app.signals.changes.track();
-    match app.signals.selected.get() {
-        Selection::Leader if compares(app) => Subject::Nothing,
-        Selection::Leader => app
+    signals().changes.track();
+    match signals().selected.get() {
+        Selection::Leader if compares(model) => Subject::Nothing,
+        Selection::Leader => model
             .shown()
             .leader()
             .map_or(Subject::Cluster, |leader| Subject::Node(leader.id)),
@@ -92,17 +94,17 @@ fn subject(app: &App) -> Subject {
         Selection::Entry(id, index) => Subject::Entry(id, index),
         Selection::Message(sent) => Subject::Event(Vec::new(), Some(sent)),
         Selection::Event { lines, .. } => {
-            app.signals.panel.track();
+            signals().panel.track();
             Subject::Event(
                 lines,
-                instant::grabbed(&app.panel.borrow()).map(|(to, arriving)| (&Flight::to(*to, arriving)).into()),
+                instant::grabbed(model.panel()).map(|(to, arriving)| (&Flight::to(*to, arriving)).into()),
             )
         }
     }
 }
 
 /// Reports whether two runs are compared.
-fn compares(app: &App) -> bool {
-    app.signals.panel.track();
-    app.panel.borrow().comparison.is_some()
+fn compares(model: &Model) -> bool {
+    signals().panel.track();
+    model.panel().comparison.is_some()
 }

@@ -12,12 +12,14 @@ use web_sys::{Element, HtmlElement, KeyboardEvent};
 
 use super::common::dialog;
 use super::{asking, timeline};
-use crate::control::app::app;
-use crate::control::browser;
+use crate::model::Command;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::host::{model, send, settings_with};
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::keys::{Action, Focus, Press, action};
-use crate::state::stage::player::Command;
 
 thread_local! {
     /// Whether the last key that was pressed did something.
@@ -80,7 +82,7 @@ fn handle_key(event: &KeyboardEvent) -> bool {
         close.click();
         return true;
     }
-    let settings = leptos::prelude::GetUntracked::get_untracked(&app().signals.settings);
+    let settings = leptos::prelude::GetUntracked::get_untracked(&signals().settings);
     let shows_story = browser::find("#gallery:not([hidden])").is_none();
     // After a click on Push, the space bar must pause and not push again. Without the focus, its release presses nothing.
     let is_clicked = |element: &Element| WAS_POINTED_AT.get() && is(element, "button:not(details *, .bar *)");
@@ -109,26 +111,25 @@ fn handle_key(event: &KeyboardEvent) -> bool {
 
 /// Carries out an action. Returns whether this was possible.
 fn carry_out(action: Action) -> bool {
-    let app = app();
     match action {
         Action::Toggle(id) => return toggle(id),
         Action::Pause(id) => {
-            if !app.shown().node(id).is_some_and(Node::runs) {
+            if !model().shown().node(id).is_some_and(Node::runs) {
                 return false;
             }
-            app.toggle_paused(id);
+            send(Command::PauseOrResume(id));
         }
-        Action::Isolate(id) => app.toggle_isolated(id),
+        Action::Isolate(id) => send(Command::IsolateOrRejoin(id)),
         Action::Card(id) => asking::open_card(Selection::Node(id)),
         Action::Neighbour(id, by) => focus_neighbour(id, by),
         Action::Time if browser::find("[data-unfolded~=timeline] .timeline:focus-within").is_some() => {
-            app.command(Command::RunOrStopClock)
+            send(PlayerCommand::RunOrStopClock)
         }
-        Action::Time => app.toggle_time(),
-        Action::Step => app.step_time(),
+        Action::Time => send(Command::ToggleTime),
+        Action::Step => send(Command::StepTime),
         Action::Faster => change_speed(SPEED_STEP),
         Action::Slower => change_speed(1.0 / SPEED_STEP),
-        Action::RealTime => app.set_rate(1.0),
+        Action::RealTime => send(Command::ChangeSettings(settings_with(|settings| settings.rate = 1.0))),
         Action::CommandLine => focus(".cmd input"),
         Action::Load => open_load(),
         Action::Settings => dialog::open(dialog::SETTINGS),
@@ -137,7 +138,7 @@ fn carry_out(action: Action) -> bool {
         Action::Help => dialog::open(dialog::KEYS),
         Action::Timeline(key) => {
             if key == "Escape" {
-                leptos::prelude::Set::set(&app.signals.side_tab, SideTab::Story);
+                leptos::prelude::Set::set(&signals().side_tab, SideTab::Story);
             }
             timeline::send_gesture(Gesture::Key(key));
         }
@@ -182,16 +183,16 @@ fn close_around(element: &Element) -> bool {
 /// Closes the question before an action, unless Escape belongs to a text field. Returns whether it did.
 fn decline_question(focused: Option<&Element>) -> bool {
     let declines =
-        app().panel.borrow().confirmation.is_some() && focused.is_none_or(|element| focus_on(element) != Focus::Text);
+        model().panel().confirmation.is_some() && focused.is_none_or(|element| focus_on(element) != Focus::Text);
     if declines {
-        app().request(Request::Decline);
+        send(Request::Decline);
     }
     declines
 }
 
 /// Crashes or starts a node. If the focus is in the panel *Cluster*, it moves to that node.
 fn toggle(id: NodeId) -> bool {
-    let known = app().shown().members().contains(&id);
+    let known = model().shown().members().contains(&id);
     if known {
         if browser::document()
             .query_selector(".cluster:focus-within")
@@ -205,7 +206,7 @@ fn toggle(id: NodeId) -> bool {
 }
 
 fn focus_neighbour(id: Option<NodeId>, by: i32) {
-    let members = app().shown().members();
+    let members = model().shown().members();
     let count = members.len() as i32;
     let position = id.and_then(|id| members.iter().position(|&member| member == id));
     let next = match position {
@@ -222,16 +223,18 @@ fn focus_neighbour(id: Option<NodeId>, by: i32) {
 }
 
 fn change_speed(factor: f64) {
-    let rate = leptos::prelude::GetUntracked::get_untracked(&app().signals.settings).rate;
-    app().set_rate(rate * factor);
+    let rate = leptos::prelude::GetUntracked::get_untracked(&signals().settings).rate;
+    send(Command::ChangeSettings(settings_with(|settings| {
+        settings.rate = rate * factor
+    })));
 }
 
 fn open_load() {
     if let Some(details) = browser::find("details.load") {
-        let opens = !(details.has_attribute("open") && app().is_unfolded(Part::Queue));
+        let opens = !(details.has_attribute("open") && model().is_unfolded(Part::Queue));
         let _ = details.toggle_attribute_with_force("open", opens);
         if opens {
-            app().unfold(Part::Queue, true);
+            send(Command::Unfold(Part::Queue));
             focus("details.load input");
         }
     }

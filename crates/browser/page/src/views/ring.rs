@@ -30,13 +30,16 @@ use super::asking;
 use super::common::canvas;
 use super::common::widgets::{self, act, flag, text};
 use super::glossary::{self, Spot};
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::model::{Command, Model};
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::glossary::words;
 use crate::state::inside::selection::Selection;
 use crate::state::ring::availability::deposed_leader;
 use crate::state::ring::captions::{Caption, CaptionClaim, caption};
+use crate::state::stage::halves::LinkChange;
 use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
 use geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
@@ -64,7 +67,7 @@ struct NodeLook {
 /// All buttons of the ring.
 #[component]
 pub(crate) fn Ring() -> impl IntoView {
-    let shown = app().signals.shown_members;
+    let shown = signals().shown_members;
     glossary::explain_picture(".ring-stage", |area, x, y| {
         let key = word_at((x - area.left()) / area.width(), (y - area.top()) / area.width())?;
         Some(Spot {
@@ -89,8 +92,8 @@ fn word_at(x: f64, y: f64) -> Option<&'static str> {
 
 /// Returns the node at a place or just beside it, and whether the place is on the arc of its timer.
 fn node_near(x: f64, y: f64) -> Option<(NodeId, bool)> {
-    let app = app();
-    let cluster = app.shown();
+    let model = model();
+    let cluster = model.shown();
     let count = cluster.nodes().count();
     cluster.nodes().find_map(|node| {
         let centre = centre_of(node.id, count);
@@ -102,26 +105,26 @@ fn node_near(x: f64, y: f64) -> Option<(NodeId, bool)> {
 /// The button *Start all*.
 #[component]
 pub(crate) fn StartAll() -> impl IntoView {
-    let all_run = flag(|app| app.shown().members_only().all(Node::runs));
-    view! { <button disabled=all_run on:click=act(|| app().start_all())>"Start all"</button> }
+    let all_run = flag(|model| model.shown().members_only().all(Node::runs));
+    view! { <button disabled=all_run on:click=act(|| send(Command::StartAll))>"Start all"</button> }
 }
 
 /// The note beside the ring. It counts the messages in flight, unless there is a change in progress, an outdated
 /// leader or a lagging node. Once the members have changed, it names them.
 #[component]
 pub(crate) fn RingFoot() -> impl IntoView {
-    let sentence = |app: &App| {
+    let sentence = |model: &Model| {
         // An idle page renews its texts only when the recorder reports. In the past, the note must not run ahead of the picture.
-        if app.is_unfolded(Part::Tools) && !app.shows_past() {
-            app.signals.panel.track();
+        if model.is_unfolded(Part::Tools) && !model.shows_past() {
+            signals().panel.track();
         }
-        if let Some(progress) = app.change_progress() {
+        if let Some(progress) = model.change_progress() {
             return progress;
         }
-        let cluster = app.shown();
-        let at = app.shown_at();
+        let cluster = model.shown();
+        let at = model.shown_at();
         let traffic = || {
-            if cluster.moment.is_some() || app.is_time_stopped() {
+            if cluster.moment.is_some() || model.is_time_stopped() {
                 cluster.flights.at(at)
             } else {
                 cluster.flights.lately(at)
@@ -135,10 +138,10 @@ pub(crate) fn RingFoot() -> impl IntoView {
             .or_else(|| have_changed(&cluster).then(|| cluster.configuration().to_string()))
             .unwrap_or_else(|| traffic().to_string())
     };
-    let class = text(|app| {
-        let cluster = app.shown();
+    let class = text(|model| {
+        let cluster = model.shown();
         let class = match deposed_leader(&cluster) {
-            _ if app.change_progress().is_some() => "lags changing",
+            _ if model.change_progress().is_some() => "lags changing",
             _ if behind(&cluster).is_some() => "lags",
             Some(_) => "warn",
             None if have_changed(&cluster) => "lags",
@@ -177,10 +180,7 @@ fn lagging_or_helped(cluster: &Cluster) -> Option<String> {
             return Some(format!("{node} was sent a snapshot"));
         }
     }
-    let snapshot_entries = app()
-        .signals
-        .settings
-        .with_untracked(|settings| settings.snapshot_entries);
+    let snapshot_entries = signals().settings.with_untracked(|settings| settings.snapshot_entries);
     behind.map(|behind| behind.text(snapshot_entries))
 }
 
@@ -336,14 +336,18 @@ fn LinkHandle(source: Source, one: NodeId, other: NodeId, count: usize) -> impl 
             .any(|id| screen.cluster.node(*id).is_some_and(Node::is_removed))
     });
     let turn = act(move || {
-        let app = app();
         let (there, back) = match source.peek(cut) {
             (false, false) => (true, true),
             (true, true) => (true, false),
             (true, false) => (false, true),
             (false, true) => (false, false),
         };
-        app.cut_link(one, other, there, back);
+        send(Command::ChangeLinks(vec![LinkChange {
+            one,
+            other,
+            cuts_there: there,
+            cuts_back: back,
+        }]));
     });
     view! {
         <button class=class prop:style=style hidden=is_unused data-word="link" aria-label=source.text(name) title=title on:click=turn>

@@ -17,9 +17,11 @@ use super::asking::what_if_button::WhatIfButton;
 use super::common::dialog;
 use super::common::widgets::{self, act, flag, panel_flag, panel_text, text};
 use super::settings::extensions;
-use crate::control::app::{App, app};
-use crate::control::browser::{self, site_files};
-use crate::control::language::translated;
+use crate::model::{Command, Model};
+use crate::shell::browser::{self, site_files};
+use crate::shell::frames;
+use crate::shell::host::{model, send};
+use crate::shell::language::translated;
 use crate::state::rules::{self, Described, FAMOUS};
 
 const DIALOG: &str = "rules-dialog";
@@ -46,23 +48,23 @@ fn form() -> Form {
 }
 
 /// Returns the rules at the shown instant.
-fn in_force(app: &App) -> Rules {
-    if app.shows_past() {
-        app.panel.borrow().ablation.rules
+fn in_force(model: &Model) -> Rules {
+    if model.shows_past() {
+        model.panel().ablation.rules
     } else {
-        app.fleet.borrow().rules
+        model.live_rules()
     }
 }
 
 /// Reports whether a change would reach server processes.
-fn is_locked(app: &App) -> bool {
-    !app.shows_past() && browser::processes().is_some()
+fn is_locked(model: &Model) -> bool {
+    !model.shows_past() && browser::processes().is_some()
 }
 
 /// Opens the dialog with the rules at the shown instant.
 pub(super) fn open() {
-    form().ticked.set(in_force(&app()));
-    form().features.set(app().options().features);
+    form().ticked.set(in_force(&model()));
+    form().features.set(model().options().features);
     form().search.set(String::new());
     dialog::open(DIALOG);
     browser::spawn(async {
@@ -84,17 +86,17 @@ pub(crate) fn RulesButton() -> impl IntoView {
 /// The label of an ablated or altered run, beside the verdict. It also appears if nothing is recorded.
 #[component]
 pub(crate) fn AblatedPill() -> impl IntoView {
-    let is_ablated = |app: &App| app.panel.borrow().ablation.label.is_some() || in_force(app) != Rules::default();
-    let is_altered = |app: &App| !app.panel.borrow().ablation.alterations.is_empty();
-    let words = move |app: &App| {
+    let is_ablated = |model: &Model| model.panel().ablation.label.is_some() || in_force(model) != Rules::default();
+    let is_altered = |model: &Model| !model.panel().ablation.alterations.is_empty();
+    let words = move |model: &Model| {
         let marks = [
-            is_ablated(app).then_some("rule off"),
-            is_altered(app).then_some("altered"),
+            is_ablated(model).then_some("rule off"),
+            is_altered(model).then_some("altered"),
         ];
         marks.into_iter().flatten().collect::<Vec<_>>().join(", ")
     };
     view! {
-        <span class="ablated" hidden=flag(move |app| words(app).is_empty()) title=panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())>
+        <span class="ablated" hidden=flag(move |model| words(model).is_empty()) title=panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())>
             {text(words)}
         </span>
     }
@@ -126,12 +128,12 @@ pub(crate) fn MissingRule() -> impl IntoView {
 /// The dialog, closed.
 #[component]
 pub(crate) fn RulesDialog() -> impl IntoView {
-    let effect = |app: &App| {
-        if is_locked(app) {
+    let effect = |model: &Model| {
+        if is_locked(model) {
             "Server processes keep real data, so they always follow all rules. Rewind first: in a branch, you can switch rules off."
-        } else if app.shows_past() {
+        } else if model.shows_past() {
             "The change takes effect at the shown instant, in a branch. Your live cluster is not affected."
-        } else if changes_only_extensions(app) {
+        } else if changes_only_extensions(model) {
             "Raft is correct without these extensions. The change applies to all nodes at once."
         } else {
             "This changes your live cluster, and can damage its queues for good. To try it safely, rewind first. A reload switches all rules on again."
@@ -155,21 +157,21 @@ pub(crate) fn RulesDialog() -> impl IntoView {
     };
     let apply = act(|| {
         dialog::close(DIALOG);
-        let (app, rules, features) = (app(), form().ticked.get_untracked(), form().features.get_untracked());
-        if rules != in_force(&app) {
-            app.act(UserAction::SetRules(rules));
+        let (model, rules, features) = (model(), form().ticked.get_untracked(), form().features.get_untracked());
+        if rules != in_force(&model) {
+            send(UserAction::SetRules(rules));
         }
-        if features != app.options().features {
+        if features != model.options().features {
             extensions::change_to(features);
         }
-        app.touch();
+        frames::touch();
     });
     let tick_all = act(|| {
         form().ticked.set(Rules::default());
         form().features.set(Features::default());
     });
     let is_unchanged =
-        |app: &App| form().ticked.get() == in_force(app) && form().features.get() == app.options().features;
+        |model: &Model| form().ticked.get() == in_force(model) && form().features.get() == model.options().features;
     view! {
         <dialog id=DIALOG class="rules" aria-labelledby="rules-title" on:close=widgets::on(|_: web_sys::Event| question_views::call(|views| (views.cancel_what_breaks)()))>
             <h2 id="rules-title" tabindex="-1" autofocus>"Rules of Raft"</h2>
@@ -180,19 +182,19 @@ pub(crate) fn RulesDialog() -> impl IntoView {
             <input type="search" aria-label="Search the rules and extensions" placeholder="pre-vote, flush, §5.4" prop:value=|| form().search.get()
                 on:input=widgets::on(|event: web_sys::Event| form().search.set(event_target_value(&event))) />
             <div class="rules-list" role="group" aria-labelledby="rules-title" tabindex="0">{list}</div>
-            <p id="rules-effect" class=text(|app| if app.shows_past() || changes_only_extensions(app) { "" } else { "caution" }.to_owned())>{text(effect)}</p>
+            <p id="rules-effect" class=text(|model| if model.shows_past() || changes_only_extensions(model) { "" } else { "caution" }.to_owned())>{text(effect)}</p>
             <div class="dialog-buttons">
                 <button data-do="all-rules" on:click=tick_all>"Tick all"</button>
                 <button on:click=act(|| dialog::close(DIALOG))>"Cancel"</button>
                 <button data-do="apply-rules" aria-describedby="rules-effect"
-                    disabled=flag(move |app| is_unchanged(app) || is_locked(app)) on:click=apply>"Apply"</button>
+                    disabled=flag(move |model| is_unchanged(model) || is_locked(model)) on:click=apply>"Apply"</button>
             </div>
         </dialog>
     }
 }
 
-fn changes_only_extensions(app: &App) -> bool {
-    form().ticked.get() == in_force(app) && form().features.get() != app.options().features
+fn changes_only_extensions(model: &Model) -> bool {
+    form().ticked.get() == in_force(model) && form().features.get() != model.options().features
 }
 
 /// Returns the condition that the search does not find a row with these texts.
@@ -236,7 +238,7 @@ fn row(Described { rule, title, sentence }: Described) -> impl IntoView {
         <div class="rule-row" hidden=is_hidden>
             <label>
                 <input type="checkbox" name=rule.name() prop:checked=is_on on:change=switch
-                    disabled=flag(move |app| is_locked(app) || !rules::can_switch_off(rule)) />
+                    disabled=flag(move |model| is_locked(model) || !rules::can_switch_off(rule)) />
                 <b id=id.clone() data-own-text="">{title}</b><small>{rule.paper()}</small><span data-own-text="">{sentence}</span>
             </label>
             {show_me(rule, id.clone())}
@@ -250,7 +252,7 @@ fn show_me(rule: Rule, about: String) -> Option<AnyView> {
     let name = rules::lesson_without(rule)?;
     let show = act(move || {
         dialog::close(DIALOG);
-        app().open_named_lesson(name.to_owned());
+        send(Command::OpenNamedLesson(name.to_owned()));
     });
     Some(view! { <button aria-describedby=about on:click=show>"Show me"</button> }.into_any())
 }

@@ -12,8 +12,11 @@ use story::{Headline, Tempo, headline};
 use super::common::dialog::{SETTINGS, START_OVER, close, open};
 use super::common::field;
 use super::common::widgets::{self, act, flag, text};
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::model::{Command, Model};
+use crate::shell::browser;
+use crate::shell::host::{model, send, settings_with};
+use crate::shell::nodes::other_cluster;
+use crate::shell::signals::signals;
 use crate::state::settings::{NUMBERS, Settings as Chosen};
 use extensions::ExtensionSettings;
 use language_choice::LanguageChoice;
@@ -24,8 +27,8 @@ const VERY_SLOW_MS: f64 = 1_600.0;
 /// The dialog, closed.
 #[component]
 pub(crate) fn Settings() -> impl IntoView {
-    let settings = app().signals.settings;
-    let corrected = app().signals.corrected;
+    let settings = signals().settings;
+    let corrected = signals().corrected;
     let warning = move || corrected.get().or_else(|| settings.with(Chosen::warning));
     view! {
         <dialog id="settings-dialog" class="settings" aria-labelledby="settings-title">
@@ -33,7 +36,7 @@ pub(crate) fn Settings() -> impl IntoView {
             <LanguageChoice />
             <ClusterSettings />
             <h3 id="settings-timers" tabindex="-1">"Timers"</h3>
-            <p class="hint" hidden=flag(|app| !app.shows_past())>"Timers and network are those of the live cluster, whatever the page shows."</p>
+            <p class="hint" hidden=flag(|model| !model.shows_past())>"Timers and network are those of the live cluster, whatever the page shows."</p>
             <Number name="election_min" />
             <Number name="election_max" />
             <Number name="heartbeat" />
@@ -41,10 +44,10 @@ pub(crate) fn Settings() -> impl IntoView {
                 <button on:click=act(|| preset((150, 300), 50))>"150–300 ms, as in the paper"</button>
                 <button on:click=act(|| preset((1_000, 5_000), 250))>"1–5 s, to watch"</button>
             </div>
-            <div hidden=flag(|app| app.shows_past() || !app.can_split_vote())>
+            <div hidden=flag(|model| model.shows_past() || !model.can_split_vote())>
                 <p class="hint">"Random timers make a split vote rare. To see one, use the paper’s Raft and fire all timers at once:"</p>
                 <div class="presets">
-                    <button data-do="split-vote" on:click=act(|| { close(SETTINGS); app().split_vote(); })>"Split the vote"</button>
+                    <button data-do="split-vote" on:click=act(|| { close(SETTINGS); send(Command::SplitVote); })>"Split the vote"</button>
                 </div>
             </div>
             <h3>"Network"</h3>
@@ -64,8 +67,8 @@ pub(crate) fn Settings() -> impl IntoView {
             <ExtensionSettings />
             <h3>"Time"</h3>
             <label class="row"><span>"Slow motion"</span>
-                <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| app().signals.tempo.get() != Tempo::Full
-                    on:change=widgets::on(|event| app().set_tempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full })) />
+                <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| signals().tempo.get() != Tempo::Full
+                    on:change=widgets::on(|event| send(Command::SetTempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full }))) />
             </label>
             <p class="hint">"After each of your actions, the cluster runs slowly until the consequence has ended."</p>
             <h3>"Keys"</h3>
@@ -73,7 +76,7 @@ pub(crate) fn Settings() -> impl IntoView {
                 <input type="checkbox" aria-label="Single-letter keys" prop:checked=move || settings.with(|settings| settings.single_keys)
                     on:change=widgets::on(|event| {
                         let on = event_target_checked(&event);
-                        app().change_settings(|settings| settings.single_keys = on);
+                        send(Command::ChangeSettings(settings_with(|settings| settings.single_keys = on)));
                     }) />
             </label>
             <p class="hint">"When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."</p>
@@ -100,16 +103,16 @@ pub(super) fn open_at_timers() {
 }
 
 /// Reports whether the timers need a badge. Doubtful ones need none while a leader works with them.
-pub(super) fn are_timers_too_short(app: &App) -> bool {
-    let settings = app.signals.settings.get();
+pub(super) fn are_timers_too_short(model: &Model) -> bool {
+    let settings = signals().settings.get();
     settings.warning().is_some()
-        && (settings.outlasts_timers() || !matches!(headline(&app.shown()), Headline::Leads { .. }))
+        && (settings.outlasts_timers() || !matches!(headline(model.shown()), Headline::Leads { .. }))
 }
 
 #[component]
 fn ClusterSettings() -> impl IntoView {
-    let settings = app().signals.settings;
-    let here = app().founders();
+    let settings = signals().settings;
+    let here = model().founders();
     let chosen = RwSignal::new(here);
     view! {
         <h3>"Cluster"</h3>
@@ -119,13 +122,13 @@ fn ClusterSettings() -> impl IntoView {
             })>
                 {(1..=WORKERS_MAX).map(|count| view! { <option value=count selected=count == here>{count}</option> }).collect_view()}
             </select>
-            <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || app().change_founders(chosen.get_untracked()))>"Change"</button>
+            <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || other_cluster::change_founders(chosen.get_untracked()))>"Change"</button>
         </label>
         <p class="hint">"To grow or shrink this cluster, use Add node and Remove. They are at the ring, or on the card of a node (⋯). Another number here opens another cluster, founded by so many nodes. This cluster keeps its logs, and the page reloads."</p>
         <label class="row"><span>"When the page opens"</span>
             <select aria-label="When the page opens" on:change=widgets::on(|event| {
                 let all = event_target_value(&event) == "all";
-                app().change_settings(|settings| settings.start_all = all);
+                send(Command::ChangeSettings(settings_with(|settings| settings.start_all = all)));
             })>
                 <option value="all" selected=move || settings.with(|settings| settings.start_all)>"start all nodes"</option>
                 <option value="none" selected=move || settings.with(|settings| !settings.start_all)>"start none"</option>
@@ -137,33 +140,37 @@ fn ClusterSettings() -> impl IntoView {
 /// A field for the setting with this name.
 #[component]
 fn Number(name: &'static str) -> impl IntoView {
-    let settings = app().signals.settings;
+    let settings = signals().settings;
     NUMBERS.iter().find(|known| known.name == name).map(|known| {
         field::number(
             known.range,
             Box::new(move || settings.with(known.read)),
-            Box::new(|value| app().change_and_tell(&|settings| (known.write)(settings, value))),
+            Box::new(|value| {
+                send(Command::ChangeSettingsAndTell(settings_with(|settings| {
+                    (known.write)(settings, value)
+                })))
+            }),
         )
     })
 }
 
 fn preset(election_ms: (u64, u64), heartbeat_ms: u64) {
-    app().change_and_tell(&|settings| {
+    send(Command::ChangeSettingsAndTell(settings_with(|settings| {
         settings.election_ms = election_ms;
         settings.heartbeat_ms = heartbeat_ms;
-    });
+    })));
 }
 
 fn set_network(delay_ms: f64, loss_percent: f64) {
-    app().change_and_tell(&|settings| {
+    send(Command::ChangeSettingsAndTell(settings_with(|settings| {
         (settings.delay_ms, settings.loss_percent) = (delay_ms, loss_percent);
         settings.jitter_ms = Chosen::default().jitter_ms;
-    });
+    })));
 }
 
 fn restore_defaults() {
-    app().change_live_options(&|options| *options = raft_core::Options::default());
-    app().change_and_tell(&|settings| {
+    send(Command::ResetOptions);
+    send(Command::ChangeSettingsAndTell(settings_with(|settings| {
         let Chosen {
             nodes,
             start_all,
@@ -178,5 +185,5 @@ fn restore_defaults() {
             are_processes,
             ..Chosen::default()
         };
-    });
+    })));
 }

@@ -14,9 +14,13 @@ use web_sys::{DragEvent, Element, Event, FileList, HtmlInputElement};
 use super::asking::question_views::{self, QuestionViews};
 use super::common::menu;
 use super::common::widgets::{self, RequestButton, act};
-use crate::control::app::{app, run_in};
-use crate::control::browser::{self, clipboard};
-use crate::control::learn::learning;
+use crate::model::Command;
+use crate::shell::browser::{self, clipboard};
+use crate::shell::host::{model, notify, report, send};
+use crate::shell::learn::learning;
+use crate::shell::learn::own_lessons;
+use crate::shell::sharing;
+use crate::shell::sharing::run_in;
 
 /// The exports behind *More*: the kind, the name by which tests find the button, and the label.
 const PRODUCTS: [(ExportKind, &str, &str); 7] = [
@@ -52,7 +56,7 @@ pub(crate) fn Share() -> impl IntoView {
                 }).collect_view()}
                 // `www/viewer-start.js` listens for this click.
                 <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
-                <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| app().add_step())>"Add a step"</button>
+                <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| own_lessons::add_step())>"Add a step"</button>
             </div></details>
         </div></details>
     }
@@ -61,7 +65,7 @@ pub(crate) fn Share() -> impl IntoView {
 /// Asks the recorder for the link to the shown instant. The page copies it when it arrives.
 fn link_to_instant() {
     clipboard::reserve();
-    app().request(Request::Export(ExportKind::Link));
+    send(Request::Export(ExportKind::Link));
 }
 
 /// Opens a dialog. At its end, the focus returns to *Share*, because the list is closed by then.
@@ -119,10 +123,10 @@ fn take_drops() {
             event.prevent_default();
             open_all(dropped.files());
             if let Some(base64) = learning::lesson_in(address.trim()) {
-                app().teach(TeachRequest::ReadLink(base64));
+                own_lessons::teach(TeachRequest::ReadLink(base64));
             }
             if let Some(link) = link {
-                app().open_linked_run(link);
+                sharing::open_link(link);
             }
         });
         let _ = browser::document().add_event_listener_with_callback(name, listener.as_ref().unchecked_ref());
@@ -141,7 +145,7 @@ fn open_offered() {
     browser::remove_hash();
     browser::spawn(async move {
         let opened = fetch(&name).await.map(open);
-        app().report(opened.map_err(|error| format!("{name} cannot be opened: {}", browser::error_text(&error))));
+        report(opened.map_err(|error| format!("{name} cannot be opened: {}", browser::error_text(&error))));
     });
 }
 
@@ -172,7 +176,7 @@ fn open_all(files: Option<FileList>) {
 fn open(file: web_sys::File) {
     const MEGABYTE: f64 = 1024.0 * 1024.0;
     if file.size() > FILE_BYTES_MAX as f64 {
-        return app().notify(format!(
+        return notify(format!(
             "{} cannot be opened: it has {} MB, and a run file has {} MB at most. Nothing has changed.",
             file.name(),
             (file.size() / MEGABYTE).ceil(),
@@ -182,20 +186,20 @@ fn open(file: web_sys::File) {
     browser::spawn(async move {
         let name = file.name();
         let opens = match JsFuture::from(file.array_buffer()).await {
-            Ok(buffer) => app().may_ask_recorder().map(|()| {
+            Ok(buffer) => model().may_ask_recorder().map(|()| {
                 let bytes = js_sys::Uint8Array::new(&buffer).to_vec();
-                app().open_run(&ToRecorder::OpenFile {
+                send(Command::OpenRun(ToRecorder::OpenFile {
                     name: name.clone(),
                     bytes,
-                });
+                }));
             }),
             // For a folder, browsers say that a file was not found.
             Err(_) => {
-                return app().notify(format!(
+                return notify(format!(
                     "{name} cannot be read. If it is a folder, open a run file in it: its name ends with .ftqr or .ftq."
                 ));
             }
         };
-        app().report(opens.map_err(|why| format!("{name} cannot be opened: {why}")));
+        report(opens.map_err(|why| format!("{name} cannot be opened: {why}")));
     });
 }

@@ -31,10 +31,13 @@ pub(super) use self::wall::{CutButton, Walls};
 pub(super) use self::you::You;
 use super::asking::what_if_button::WhatIfButton;
 use super::common::widgets::flag;
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::learn::learning::learning;
-use crate::control::learn::teaching::editor;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::{model, send};
+use crate::shell::learn::learning::learning;
+use crate::shell::learn::teaching::editor;
+use crate::shell::signals::signals;
 use crate::state::folds::Unfolded;
 use crate::state::stage::needs::needs;
 use next_step::NextStep;
@@ -42,9 +45,9 @@ use next_step::NextStep;
 /// The button *What if…*, and what stands below the ring: the sentence, the controls of time, and the next thing to try.
 #[component]
 pub(super) fn StageFoot() -> impl IntoView {
-    let is_early = flag(|app| {
-        let has_episode = app.shows_past() || app.has_person_acted();
-        !has_episode || app.may_ask_recorder().is_err()
+    let is_early = flag(|model| {
+        let has_episode = model.shows_past() || model.has_person_acted();
+        !has_episode || model.may_ask_recorder().is_err()
     });
     view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep /></div> }
 }
@@ -52,34 +55,28 @@ pub(super) fn StageFoot() -> impl IntoView {
 /// Starts to show the parts that are needed.
 pub(super) fn start() {
     let needed = Memo::new(|_| {
-        let app = app();
-        app.signals.changes.track();
-        app.signals.panel.track();
-        let has_other_rules = app.panel.borrow().ablation.label.is_some();
+        let model = model();
+        signals().changes.track();
+        signals().panel.track();
+        let has_other_rules = model.panel().ablation.label.is_some();
         // The sign of a lesson that is on its way stands in the lesson's place.
         let awaited = learning().is_opening.get().then(LessonView::default);
-        (learning().lesson).with(|lesson| needs(&app.shown(), lesson.as_ref().or(awaited.as_ref()), has_other_rules))
+        (learning().lesson).with(|lesson| needs(model.shown(), lesson.as_ref().or(awaited.as_ref()), has_other_rules))
     });
     Effect::new(move || {
         if let Some(page) = browser::find("#page") {
             let _ = page.set_attribute("data-needs", &needed.get().join(" "));
         }
-        app().signals.needs.set(needed.get());
         // Canvases may have another size now.
-        untrack(|| app().touch());
+        frames::touch();
     });
-    // The player, the sentence and the timeline depend on the step.
-    Effect::new(|| {
-        learning().lesson.track();
-        untrack(|| app().touch());
-    });
-    browser::on(&browser::window(), "resize", || app().touch());
+    browser::on(&browser::window(), "resize", frames::touch);
     // A click may crash a node, which must have reported its last heartbeats by then.
-    browser::on(&browser::window(), "pointerdown", || app().touch());
+    browser::on(&browser::window(), "pointerdown", frames::touch);
     // A teacher writes a lesson with all panels at hand.
     Effect::new(|| {
         if editor().is_open.get() {
-            untrack(|| app().set_unfolded(Unfolded::ALL));
+            untrack(|| send(Command::SetUnfolded(Unfolded::ALL)));
         }
     });
 }

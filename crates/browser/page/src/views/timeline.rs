@@ -12,7 +12,7 @@ use std::cell::RefCell;
 
 use leptos::html::{Canvas, Div};
 use leptos::prelude::*;
-use page_protocol::{COLOURS, Gesture, TimelineView, ToRecorder};
+use page_protocol::{COLOURS, Gesture, TimelineView};
 use raft_core::Instant;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlCanvasElement, MouseEvent, PointerEvent, WheelEvent};
@@ -20,8 +20,10 @@ use web_sys::{HtmlCanvasElement, MouseEvent, PointerEvent, WheelEvent};
 use super::common::canvas;
 use super::common::widgets::{self, Text, panel_flag, panel_text};
 use super::glossary::{self, Spot};
-use crate::control::app::app;
-use crate::control::browser;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::{frames, recorder};
 use crate::state::panel::{Panel, Spoken};
 
 /// The theme and the size that the recorder received last.
@@ -34,12 +36,12 @@ pub(crate) fn Timeline() -> impl IntoView {
     let frame = NodeRef::<Div>::new();
     canvas.on_load(|canvas| {
         // A canvas can be handed over only once.
-        *app().timeline.borrow_mut() = canvas.transfer_control_to_offscreen().ok();
+        recorder::set_canvas(canvas.transfer_control_to_offscreen().ok());
     });
     frame.on_load(|frame| canvas::watch_size(&frame));
     explain_marks();
     let sent = RefCell::new((String::new(), (0.0, 0.0)));
-    app().on_frame(move || {
+    frames::on_frame(move || {
         if let Some(canvas) = canvas.get_untracked() {
             send_looks(&canvas, &mut sent.borrow_mut());
         }
@@ -112,8 +114,8 @@ fn explain_marks() {
     /// Half the width of an explanation, in pixels. Beside the timeline, it would cover the card's actions on the mark.
     const HALF_WIDTH_PX: f64 = 165.0;
     glossary::explain_picture(".timeline-view", |area, x, y| {
-        let app = app();
-        let panel = app.panel.borrow();
+        let model = model();
+        let panel = model.panel();
         Some(Spot {
             keys: panel.words.clone(),
             facts: panel
@@ -152,7 +154,7 @@ fn seconds(at: Instant) -> String {
 
 /// Sends a gesture to the recorder.
 pub(crate) fn send_gesture(gesture: Gesture) {
-    app().send_to_recorder(&ToRecorder::Timeline(gesture));
+    send(Command::Timeline(gesture));
 }
 
 /// Returns where the pointer is, in pixels.

@@ -16,11 +16,13 @@ use web_sys::{Event, KeyboardEvent};
 
 use self::tools::Tools;
 use super::share::episode_link::episode_options;
+use crate::model::Command;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 
 use super::common::widgets::{self, act, flag, item, list, text};
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::what_if::episodes::{Episodes, ask};
+use crate::shell::browser;
+use crate::shell::what_if::episodes::{Episodes, ask};
 use crate::state::inside::selection::SideTab;
 
 const OFFERS_MAX: usize = 4;
@@ -126,17 +128,23 @@ impl Offers {
     /// Searches while the panel is open, and again when another episode is shown or has ended.
     fn follow(self) {
         let subject = Memo::new(|_| {
-            let app = app();
-            (app.signals.side_tab.get() == SideTab::WhatIf).then(|| {
-                app.signals.version.track();
-                app.signals.story.track();
-                let place = app.shown_place().or_else(|| app.shown_story().place_at(app.shown_at()));
-                let episode =
-                    place.and_then(|place| app.shown_story().episode(place.episode).map(|it| (it.number, it.ended)));
+            let model = model();
+            (signals().side_tab.get() == SideTab::WhatIf).then(|| {
+                signals().version.track();
+                signals().story.track();
+                let place = model
+                    .shown_place()
+                    .or_else(|| model.shown_story().place_at(model.shown_at()));
+                let episode = place.and_then(|place| {
+                    model
+                        .shown_story()
+                        .episode(place.episode)
+                        .map(|it| (it.number, it.ended))
+                });
                 // An action at a picked instant has no sentence yet.
-                app.signals.panel.track();
-                let acts = app.panel.borrow().shown().map(|run| run.acts.len());
-                (app.shown_run(), episode, acts.unwrap_or(0))
+                signals().panel.track();
+                let acts = model.panel().shown().map(|run| run.acts.len());
+                (model.shown_run(), episode, acts.unwrap_or(0))
             })
         });
         Effect::new(move |before: Option<Option<RunId>>| {
@@ -147,11 +155,11 @@ impl Offers {
                 // A new action or another run needs the place for its story, unless a person works with the tools.
                 if (goes_on || run != before) && was_open && is_open && browser::find(".what-if-tools[open]").is_none()
                 {
-                    return app().signals.side_tab.set(SideTab::Story);
+                    return send(Command::ShowTab(SideTab::Story));
                 }
                 // A replay would go on to the next episode.
-                if is_open && !was_open && app().shows_past() && app().slowed().is_some_and(|it| !it.is_paused) {
-                    app().toggle_time();
+                if is_open && !was_open && model().shows_past() && model().slowed().is_some_and(|it| !it.is_paused) {
+                    send(Command::ToggleTime);
                 }
                 if is_open {
                     self.search(None);
@@ -165,7 +173,7 @@ impl Offers {
 }
 
 fn close() {
-    app().signals.side_tab.set(SideTab::Story);
+    send(Command::ShowTab(SideTab::Story));
     browser::focus(".cluster [data-do=what-if]");
 }
 
@@ -205,7 +213,7 @@ pub(super) fn WhatIfPanel() -> impl IntoView {
                 view! { <button aria-label=format!("Let {id} win") on:click=act(move || browser::spawn(offers.let_win(id)))>{id.0.to_string()}</button> }
             })
         };
-        (1..=app().signals.shown_members.get() as u8)
+        (1..=signals().shown_members.get() as u8)
             .map(NodeId)
             .map(button)
             .collect()

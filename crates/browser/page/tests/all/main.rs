@@ -6,6 +6,7 @@ mod citations;
 mod claims;
 mod colours;
 mod dares;
+mod monkey;
 mod released;
 mod sharing;
 mod situations;

@@ -4,7 +4,6 @@ mod causes;
 mod cut;
 mod diary;
 mod golden;
-mod monkey;
 mod network;
 mod one_story;
 mod oracle;
@@ -48,18 +47,22 @@ const BANNED: [&str; 10] = [
     "follower",
 ];
 
-struct Dice(ChaCha8Rng);
+pub(crate) struct Dice(ChaCha8Rng);
 
 impl Dice {
-    fn below(&mut self, count: u64) -> u64 {
+    pub(crate) fn new(seed: u64) -> Dice {
+        Dice(ChaCha8Rng::seed_from_u64(seed))
+    }
+
+    pub(crate) fn below(&mut self, count: u64) -> u64 {
         self.0.next_u64() % count
     }
 
-    fn pick<T: Copy>(&mut self, all: &[T]) -> Option<T> {
+    pub(crate) fn pick<T: Copy>(&mut self, all: &[T]) -> Option<T> {
         all.get(self.below(all.len().max(1) as u64) as usize).copied()
     }
 
-    fn node(&mut self, cluster: &Cluster, has: impl Fn(&Node) -> bool) -> Option<NodeId> {
+    pub(crate) fn node(&mut self, cluster: &Cluster, has: impl Fn(&Node) -> bool) -> Option<NodeId> {
         self.pick(
             &cluster
                 .nodes()

@@ -533,7 +533,7 @@ impl Recording {
 ///
 /// # Errors
 /// The log is damaged, or belongs to another cluster or epoch.
-pub(crate) fn carry_over(
+pub fn carry_over(
     founders: &[NodeId],
     id: NodeId,
     files: [&[u8]; 2],

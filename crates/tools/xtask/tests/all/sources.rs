@@ -10,7 +10,7 @@ use crate::circles::{circles, upward_imports};
 use crate::modules::{Code, Modules};
 
 /// The layers of the page, from top to bottom. A layer may only import from layers that come later in this list.
-const PAGE_LAYERS: [&str; 4] = ["start", "views", "control", "state"];
+const PAGE_LAYERS: [&str; 5] = ["start", "views", "shell", "model", "state"];
 /// The maximum number of lines of a source file, without its tests.
 const LINES_MAX: usize = 600;
 

@@ -1,4 +1,68 @@
-//! Chooses the sides of the button *Cut*.
+//! Chooses the links to cut or repair: for the button *Cut*, and for other partitions.
+
+use raft_core::NodeId;
+use story::cluster::Cluster;
+use story::diagnosis::works;
+
+/// The new state of the link between two nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinkChange {
+    /// One end.
+    pub one: NodeId,
+    /// The other end.
+    pub other: NodeId,
+    /// Whether the direction from `one` to `other` is cut.
+    pub cuts_there: bool,
+    /// Whether the other direction is cut.
+    pub cuts_back: bool,
+}
+
+/// Returns the changes that cut the leader and too few others off from the rest.
+pub fn cut_in_halves(cluster: &Cluster) -> Vec<LinkChange> {
+    let voters = cluster.configuration().voters();
+    let working: Vec<bool> = voters.map(|id| cluster.node(id).is_none_or(works)).collect();
+    divide(cluster, &|one, other, _, leader| {
+        let near = near_side(&working, leader);
+        near.get(one) == near.get(other)
+    })
+}
+
+/// Returns the changes that cut every link between nodes that must not reach each other, and repair all others.
+///
+/// The arguments of `reach` are the places of two voters in the ring, the number of voters, and the leader's place.
+pub fn divide(cluster: &Cluster, reach: &dyn Fn(usize, usize, usize, usize) -> bool) -> Vec<LinkChange> {
+    let nodes = cluster.members();
+    let voters: Vec<NodeId> = cluster.configuration().voters().collect();
+    let place_of = |id: NodeId| voters.iter().position(|voter| *voter == id);
+    let leader = cluster.leader().and_then(|leader| place_of(leader.id)).unwrap_or(0);
+    // Only voters decide which part has a majority. All other nodes stay with the voter before the leader.
+    let count = voters.len().max(1);
+    let place = |seat: usize| place_of(nodes[seat]).unwrap_or((leader + count - 1) % count);
+    changes(cluster, &|one, other| {
+        Some(!reach(place(one), place(other), count, leader))
+    })
+}
+
+/// Returns the changes that cut or repair links in both directions. For the places of two nodes in the ring, `wanted` returns whether
+/// their link must be cut, or `None` to leave it as it is.
+pub fn changes(cluster: &Cluster, wanted: &dyn Fn(usize, usize) -> Option<bool>) -> Vec<LinkChange> {
+    let (nodes, mut changes) = (cluster.members(), Vec::new());
+    for (seat, &one) in nodes.iter().enumerate() {
+        for (other_seat, &other) in nodes.iter().enumerate().skip(seat + 1) {
+            if let Some(is_cut) = wanted(seat, other_seat)
+                && (cluster.is_cut(one, other) != is_cut || cluster.is_cut(other, one) != is_cut)
+            {
+                changes.push(LinkChange {
+                    one,
+                    other,
+                    cuts_there: is_cut,
+                    cuts_back: is_cut,
+                });
+            }
+        }
+    }
+    changes
+}
 
 /// Returns for each voter in the ring whether it is on the leader's side. `works` says which voters run.
 ///

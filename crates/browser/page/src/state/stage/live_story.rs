@@ -1,21 +1,21 @@
 //! Writes the journal of the live run, and tells its story as far as all nodes have reported.
 //!
 //! Reports arrive in any order. For example, that of Node 2 about 100 ms can come after that of Node 3 about 110 ms. So the story stays
-//! behind the slowest node, and the page calls the roll when a sentence waits for a node that has nothing to report.
+//! behind the slowest node, and the page asks for reports when a sentence waits for a node that has nothing to report.
 
 use node::protocol::Report;
 use raft_core::{Duration, Instant, NodeId};
 use story::journal::{Act, Action, ActionId, Author, Entry, Journal, LoadSum, RecentCalls, Record, Setup, just_before};
 use story::{NodeNews, Teller};
 
-/// From this lag on, the story wants a roll call even if no sentence waits. A paused node reports nothing by itself.
+/// From this lag on, the story asks for reports even if no sentence waits. A paused node reports nothing by itself.
 const LAG_ASKED: Duration = Duration::from_millis(2_000);
 /// From this lag on, it goes on without a node that does not answer.
 const LAG_MAX: Duration = Duration::from_millis(10_000);
 
 /// What the page tells the live story.
 #[derive(Debug)]
-pub enum Input {
+pub enum StoryInput {
     /// An act that is about to be carried out.
     Act(Author, Act),
     /// Any other record of the journal.
@@ -24,10 +24,19 @@ pub enum Input {
     Booting(NodeId),
     /// The report of a node.
     Report(NodeId, Box<Report>),
-    /// A node has answered a roll call: it has reported everything before this instant.
+    /// A node says that it has reported everything before this instant.
     Reported(NodeId, Instant),
-    /// The cluster goes on from here: after a recovery if the flag is set, and else after a rollback.
-    Resumed(bool),
+    /// The cluster goes on from here.
+    Resumed(Restart),
+}
+
+/// Why all nodes start anew.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Restart {
+    /// They continue from an earlier instant.
+    Rollback,
+    /// They continue with the best log that is left.
+    Recovery,
 }
 
 /// The journal and the story of the live run.
@@ -40,7 +49,7 @@ pub struct LiveStory {
     /// The calls of the load that the journal does not have yet.
     pub load: LoadSum,
     recent_calls: RecentCalls,
-    /// Whether the nodes are servers. They answer no roll call, so the story takes their reports as they come.
+    /// Whether the nodes are servers. They confirm no instants, so the story takes their reports as they come.
     has_servers: bool,
     running: Vec<Heard>,
     /// The action that further acts can join, with its instant.
@@ -71,11 +80,11 @@ impl LiveStory {
     }
 
     /// Takes what happens at the present instant.
-    pub fn take(&mut self, now: Instant, input: Input) {
+    pub fn take(&mut self, now: Instant, input: StoryInput) {
         match input {
-            Input::Act(author, act) => drop(self.act(now, Action::new(ActionId(0), author, act))),
-            Input::Record(record) => self.write(now, record),
-            Input::Booting(id) => {
+            StoryInput::Act(author, act) => drop(self.act(now, Action::new(ActionId(0), author, act))),
+            StoryInput::Record(record) => self.write(now, record),
+            StoryInput::Booting(id) => {
                 self.forget(id);
                 self.running.push(Heard {
                     id,
@@ -83,7 +92,7 @@ impl LiveStory {
                     has_state: false,
                 });
             }
-            Input::Report(id, report) => {
+            StoryInput::Report(id, report) => {
                 let Some(heard) = self.running.iter_mut().find(|heard| heard.id == id) else {
                     return;
                 };
@@ -104,21 +113,20 @@ impl LiveStory {
                     },
                 );
             }
-            Input::Reported(id, until) => {
+            StoryInput::Reported(id, until) => {
                 if let Some(heard) = self.running.iter_mut().find(|heard| heard.id == id) {
                     heard.until = heard.until.max(until);
                 }
             }
-            Input::Resumed(is_recovery) => {
+            StoryInput::Resumed(reason) => {
                 self.journal.roll_back(now);
                 self.teller.roll_back(now);
                 (self.gesture, self.setup, self.running, self.load, self.recent_calls) = Default::default();
                 self.take(
                     now,
-                    if is_recovery {
-                        Input::Act(Author::Person, Act::Recover)
-                    } else {
-                        Input::Record(Record::Rollback)
+                    match reason {
+                        Restart::Recovery => StoryInput::Act(Author::Person, Act::Recover),
+                        Restart::Rollback => StoryInput::Record(Record::Rollback),
                     },
                 );
             }
@@ -231,8 +239,8 @@ impl LiveStory {
             .fold(now, Instant::min)
     }
 
-    /// Returns the instant that the nodes should confirm by a roll call, if the story waits for them.
-    pub fn roll_call(&self, now: Instant) -> Option<Instant> {
+    /// Returns the instant that the nodes should confirm, if the story waits for them.
+    pub fn unreported_since(&self, now: Instant) -> Option<Instant> {
         let complete = self.complete_before(now);
         let is_needed = self.teller.awaited().is_some_and(|at| at < now) || now.since(complete) > LAG_ASKED;
         (is_needed && complete < now).then_some(complete + Duration(1))
@@ -254,7 +262,10 @@ mod tests {
             }
             live.tell(now);
         }
-        live.take(Instant(12_000_000), Input::Act(Author::Person, Act::Crash(NodeId(1))));
+        live.take(
+            Instant(12_000_000),
+            StoryInput::Act(Author::Person, Act::Crash(NodeId(1))),
+        );
         let counts = live.journal.entries().iter().map(|(_, record)| match record {
             Record::Load(count, 0) => Some(*count),
             _ => None,

@@ -3,11 +3,11 @@
 use leptos::prelude::*;
 
 use super::questions;
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::learn::learning::learning;
+use crate::model::Command;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
 use crate::state::inside::selection::SideTab;
-use crate::state::stage::player::Command;
 use crate::views::common::widgets::{Flag, act};
 
 /// The button.
@@ -18,11 +18,11 @@ pub(crate) fn WhatIfButton(hidden: Flag) -> impl IntoView {
 
 /// Shows the panel. It needs the end of the episode, so a story that is still being told is skipped.
 pub(crate) fn open() {
-    if !app().shows_past() && app().slowed().is_some() {
-        app().command(Command::Skip);
+    if !model().shows_past() && model().slowed().is_some() {
+        send(PlayerCommand::Skip);
     }
     questions().close();
-    learning().shows_gallery.set(false);
-    app().signals.side_tab.set(SideTab::WhatIf);
+    send(Command::CloseGallery);
+    send(Command::ShowTab(SideTab::WhatIf));
     browser::focus("#future");
 }

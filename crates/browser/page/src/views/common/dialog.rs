@@ -3,7 +3,7 @@
 use wasm_bindgen::JsCast;
 use web_sys::HtmlDialogElement;
 
-use crate::control::browser;
+use crate::shell::browser;
 
 /// The settings.
 pub(crate) const SETTINGS: &str = "settings-dialog";

@@ -12,8 +12,8 @@ use web_sys::Event;
 
 use super::focus;
 use super::widgets::{self, flag, text};
-use crate::control::app::app;
-use crate::control::{browser, stored_settings};
+use crate::shell::host::send;
+use crate::shell::{browser, stored_settings};
 use crate::state::numbers::may_group_thousands;
 use crate::state::settings::Range;
 
@@ -121,7 +121,7 @@ pub(crate) fn line(
     let typed = widgets::on(move |event: Event| {
         let text = event_target_value(&event);
         focus::leave(input);
-        app().request(takes(text));
+        send(takes(text));
     });
     view! {
         <label>{label}<input node_ref=input type="text" maxlength="200" data-say=says aria-label=label on:change=typed /></label>

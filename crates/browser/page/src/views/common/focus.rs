@@ -8,8 +8,8 @@ use leptos::prelude::*;
 use wasm_bindgen::prelude::*;
 use web_sys::{Element, FocusOptions, HtmlElement};
 
-use crate::control::app::app;
-use crate::control::browser;
+use crate::shell::browser;
+use crate::shell::frames;
 
 /// The element that had the focus last.
 struct Focused {
@@ -41,7 +41,7 @@ pub(crate) fn keep_in_panels() {
         LAST.replace(last);
     });
     // Elements that a frame hides or disables are so shortly after it is drawn.
-    app().on_frame(|| {
+    frames::on_frame(|| {
         if LAST.with_borrow(Option::is_some) {
             browser::after(0, follow);
         }

@@ -3,20 +3,22 @@
 use leptos::prelude::*;
 
 use super::widgets::{act, pressed, text};
-use crate::control::app::app;
-use crate::control::{browser, layout};
+use crate::model::Command;
+use crate::shell::host::send;
+use crate::shell::signals::signals;
+use crate::shell::{browser, layout};
 use crate::state::folds::{Part, Unfolded};
 
 /// The button *More* or *Less* of a panel. `title` says what it adds.
 #[component]
 pub(crate) fn FoldButton(part: Part, title: &'static str) -> impl IntoView {
     let toggle = act(move || {
-        let before = app().signals.unfolded.get_untracked();
+        let before = signals().unfolded.get_untracked();
         choose(before.with(part, !before.has(part)));
     });
     view! {
-        <button class="fold-button" data-fold=part.name() title=title aria-expanded=text(move |app| pressed(app.is_unfolded(part))) on:click=toggle>
-            {text(move |app| if app.is_unfolded(part) { "Less" } else { "More" }.to_owned())}
+        <button class="fold-button" data-fold=part.name() title=title aria-expanded=text(move |model| pressed(model.is_unfolded(part))) on:click=toggle>
+            {text(move |model| if model.is_unfolded(part) { "Less" } else { "More" }.to_owned())}
         </button>
     }
 }
@@ -24,7 +26,7 @@ pub(crate) fn FoldButton(part: Part, title: &'static str) -> impl IntoView {
 /// The button that unfolds everything, or folds it again.
 #[component]
 pub(crate) fn WorkbenchButton() -> impl IntoView {
-    let is_on = || app().signals.unfolded.get() == Unfolded::ALL;
+    let is_on = || signals().unfolded.get() == Unfolded::ALL;
     view! {
         <button class="layout-button" data-do="layout" title="Show every panel and control" aria-pressed=text(move |_| pressed(is_on()))
             on:click=act(move || choose(if untrack(is_on) { Unfolded::default() } else { Unfolded::ALL }))>"Workbench"</button>
@@ -33,12 +35,12 @@ pub(crate) fn WorkbenchButton() -> impl IntoView {
 
 fn choose(unfolded: Unfolded) {
     layout::remember(unfolded);
-    app().set_unfolded(unfolded);
+    send(Command::SetUnfolded(unfolded));
 }
 
 /// Unfolds the timeline and scrolls to it, because an answer is drawn there.
 pub(crate) fn reveal_timeline() {
-    app().unfold(Part::Timeline, true);
+    send(Command::Unfold(Part::Timeline));
     if let Some(timeline) = browser::find(".timeline") {
         timeline.scroll_into_view_with_bool(false);
     }

@@ -5,7 +5,7 @@ use std::cell::Cell;
 use leptos::prelude::*;
 
 use super::widgets::{act, pressed, text};
-use crate::control::app::app;
+use crate::shell::frames;
 
 thread_local! {
     static ARE_SHOWN: Cell<bool> = const { Cell::new(false) };
@@ -27,5 +27,5 @@ pub(crate) fn are_shown() -> bool {
 
 pub(crate) fn show(terms: bool) {
     ARE_SHOWN.set(terms);
-    app().touch();
+    frames::touch();
 }

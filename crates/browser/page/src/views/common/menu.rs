@@ -1,6 +1,6 @@
 //! Lists of choices that unfold from a `details` element.
 
-use crate::control::browser;
+use crate::shell::browser;
 
 /// Closes a list after a choice.
 pub(crate) fn close_list(selector: &str) {

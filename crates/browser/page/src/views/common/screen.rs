@@ -11,9 +11,12 @@ use story::requests::Still;
 use story::viewpoint::Viewpoint;
 
 use super::widgets::{Flag, Text};
-use crate::control::app::{App, app};
-use crate::control::learn::learning::learning;
-use crate::control::load;
+use crate::model::Model;
+use crate::model::load;
+use crate::shell::frames;
+use crate::shell::host::model;
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::stage::queue_items::shown_queue;
 
@@ -50,7 +53,7 @@ pub(crate) struct Screen<'a> {
 
 #[derive(Clone, Copy)]
 enum Origin<'a> {
-    Page(&'a App),
+    Page(&'a Model),
     Slide(&'a Slide),
 }
 
@@ -73,10 +76,10 @@ impl Source {
     fn visit(self, look: &mut dyn FnMut(&Screen)) {
         match self {
             Source::Page => {
-                let app = app();
+                let model = model();
                 look(&Screen {
-                    cluster: &app.shown(),
-                    origin: Origin::Page(&app),
+                    cluster: model.shown(),
+                    origin: Origin::Page(&model),
                 });
             }
             Source::Side(slide, _) => slide.with(|slide| {
@@ -102,7 +105,7 @@ impl Source {
 
     fn track(self, with_time: bool) {
         if self.is_page() {
-            let signals = app().signals;
+            let signals = signals();
             if with_time { signals.version } else { signals.changes }.track();
         }
     }
@@ -124,7 +127,7 @@ impl Source {
     /// Calls `measure` in each frame, as long as the stage exists.
     pub(crate) fn on_frame(self, measure: Box<dyn Fn()>) {
         match self {
-            Source::Page => app().on_frame(measure),
+            Source::Page => frames::on_frame(measure),
             Source::Side(_, on_frame) => on_frame(measure),
         }
     }
@@ -132,9 +135,9 @@ impl Source {
 
 impl Screen<'_> {
     /// Returns the page, unless this is the side of a what-if.
-    pub(crate) fn page(&self) -> Option<&App> {
+    pub(crate) fn page(&self) -> Option<&Model> {
         match self.origin {
-            Origin::Page(app) => Some(app),
+            Origin::Page(model) => Some(model),
             Origin::Slide(_) => None,
         }
     }
@@ -142,7 +145,7 @@ impl Screen<'_> {
     /// Returns the instant.
     pub(crate) fn at(&self) -> Instant {
         match self.origin {
-            Origin::Page(app) => app.shown_at(),
+            Origin::Page(model) => model.shown_at(),
             Origin::Slide(slide) => slide.still.shown.at,
         }
     }
@@ -161,7 +164,7 @@ impl Screen<'_> {
     /// Reports whether it leaves out messages and timers.
     pub(crate) fn is_calm(&self) -> bool {
         match self.origin {
-            Origin::Page(app) => app.is_calm(),
+            Origin::Page(model) => model.is_calm(),
             Origin::Slide(slide) => slide.is_calm,
         }
     }
@@ -169,7 +172,7 @@ impl Screen<'_> {
     /// Returns the node that the sentence is about.
     pub(crate) fn lit_node(&self) -> Option<NodeId> {
         match self.origin {
-            Origin::Page(app) => app.lit_node(),
+            Origin::Page(model) => model.lit_node(),
             Origin::Slide(slide) => slide.lit,
         }
     }
@@ -177,20 +180,20 @@ impl Screen<'_> {
     /// Returns where the person stands, and what they wait for.
     pub(crate) fn viewpoint(&self) -> Viewpoint {
         match self.origin {
-            Origin::Page(app) => app.viewpoint(),
+            Origin::Page(model) => model.viewpoint(),
             Origin::Slide(slide) => slide.still.viewpoint.clone(),
         }
     }
 
     /// Returns the message between *You* and a node.
     pub(crate) fn talk(&self) -> Talk {
-        self.page().map(App::your_talk).unwrap_or_default()
+        self.page().map(Model::your_talk).unwrap_or_default()
     }
 
     /// Returns the queue that the person looks at.
     pub(crate) fn queue(&self) -> Option<&QueueSummary> {
         let wanted = match self.origin {
-            Origin::Page(app) => app.your_queue(),
+            Origin::Page(model) => model.your_queue(),
             Origin::Slide(slide) => slide.still.viewpoint.queue,
         };
         shown_queue(self.cluster, wanted, load::LABEL)

@@ -7,7 +7,9 @@ use leptos::prelude::*;
 use page_protocol::Request;
 use raft_core::Instant;
 
-use crate::control::app::{App, app};
+use crate::model::Model;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::panel::Panel;
 
 /// A text that updates itself.
@@ -16,31 +18,31 @@ pub(crate) type Text = Box<dyn FnMut() -> String + Send>;
 pub(crate) type Flag = Box<dyn FnMut() -> bool + Send>;
 
 /// Evaluates `look` again whenever `version` or another signal that it reads changes.
-fn follow<T>(version: RwSignal<u64>, look: impl Fn(&App) -> T + Send + 'static) -> Box<dyn FnMut() -> T + Send> {
+fn follow<T>(version: RwSignal<u64>, look: impl Fn(&Model) -> T + Send + 'static) -> Box<dyn FnMut() -> T + Send> {
     Box::new(move || {
         version.track();
-        look(&app())
+        look(&model())
     })
 }
 
 /// Returns a text that depends on the cluster, and on any signal that it reads.
-pub(crate) fn text(look: impl Fn(&App) -> String + Send + 'static) -> Text {
-    follow(app().signals.version, look)
+pub(crate) fn text(look: impl Fn(&Model) -> String + Send + 'static) -> Text {
+    follow(signals().version, look)
 }
 
 /// Returns a condition that depends on the cluster, and on any signal that it reads.
-pub(crate) fn flag(look: impl Fn(&App) -> bool + Send + 'static) -> Flag {
-    follow(app().signals.version, look)
+pub(crate) fn flag(look: impl Fn(&Model) -> bool + Send + 'static) -> Flag {
+    follow(signals().version, look)
 }
 
 /// Returns a text that depends on what the recorder has reported.
 pub(crate) fn panel_text(look: impl Fn(&Panel) -> String + Send + 'static) -> Text {
-    follow(app().signals.panel, move |app| look(&app.panel.borrow()))
+    follow(signals().panel, move |model| look(model.panel()))
 }
 
 /// Returns a condition that depends on what the recorder has reported.
 pub(crate) fn panel_flag(look: impl Fn(&Panel) -> bool + Send + 'static) -> Flag {
-    follow(app().signals.panel, move |app| look(&app.panel.borrow()))
+    follow(signals().panel, move |model| look(model.panel()))
 }
 
 /// Returns the value of a signal, or the default if its view is gone. A nested part of a removed view can be updated once more.
@@ -60,7 +62,7 @@ pub(crate) fn act(act: impl Fn() + 'static) -> Box<dyn FnMut(web_sys::MouseEvent
 
 /// Returns a click handler that sends a request to the recorder.
 pub(crate) fn request(request: impl Fn() -> Request + 'static) -> Box<dyn FnMut(web_sys::MouseEvent)> {
-    act(move || app().request(request()))
+    act(move || send(request()))
 }
 
 /// Returns an event handler.
@@ -90,10 +92,10 @@ pub(crate) fn item<V: IntoView + 'static>(key: String, view: impl FnOnce() -> V 
 
 /// A list that depends on what the recorder has reported.
 pub(crate) fn panel_list(items: impl Fn(&Panel) -> Vec<Item> + Send + 'static) -> AnyView {
-    let version = app().signals.panel;
+    let version = signals().panel;
     list(Box::new(move || {
         version.track();
-        items(&app().panel.borrow())
+        items(model().panel())
     }))
 }
 

@@ -6,7 +6,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};
 
 use super::{answered, report_text, run, setup, unless};
-use crate::control::browser;
+use crate::shell::browser;
 use crate::state::given_logs::LogEdit;
 use crate::views::common::widgets::{self, act, item, list, pressed};
 

@@ -10,7 +10,7 @@ use web_sys::{Element, Event, HtmlElement, KeyboardEvent, PointerEvent};
 
 use super::spots::{self, CONTROLS, Spot, around};
 use super::{definition, fetch, glossary};
-use crate::control::browser;
+use crate::shell::browser;
 use crate::views::common::widgets::act;
 
 const ID: &str = "word-popover";

@@ -10,7 +10,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{DomRect, Element, Node};
 
 use super::glossary;
-use crate::control::browser;
+use crate::shell::browser;
 
 /// Elements that act on a tap. Their texts are not explained.
 pub(super) const CONTROLS: &str = "button, a, summary, input, select, textarea";

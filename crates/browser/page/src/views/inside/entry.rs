@@ -5,7 +5,9 @@ use raft_core::{LogIndex, NodeId};
 use story::cards::LogCell;
 
 use super::parts;
-use crate::control::app::{App, app};
+use crate::model::{Command, Model};
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::glossary::words;
 use crate::state::inside::selection::Selection;
 use crate::state::logs::commit::{self, CommitClaim, Copy};
@@ -16,9 +18,9 @@ use crate::views::common::widgets::{act, current, text};
 
 pub(super) fn body(id: NodeId, index: LogIndex) -> AnyView {
     let lines = Memo::new(move |_| {
-        let app = app();
-        app.signals.changes.track();
-        let cluster = app.shown();
+        let model = model();
+        signals().changes.track();
+        let cluster = model.shown();
         let node = cluster.node(id)?;
         let claims = node
             .entry(index)
@@ -40,17 +42,16 @@ pub(super) fn body(id: NodeId, index: LogIndex) -> AnyView {
 /// Explains the commit of an entry; without one, that of the oldest entry that is not committed.
 pub(super) fn commit(selected: Option<LogCell>) -> AnyView {
     let shown = Memo::new(move |_| {
-        let app = app();
-        app.signals.version.track();
-        let now = app.shown_at();
-        let is_violated = app
-            .panel
-            .borrow()
+        let model = model();
+        signals().version.track();
+        let now = model.shown_at();
+        let is_violated = model
+            .panel()
             .verdict
             .violation
             .as_ref()
             .is_some_and(|first| first.at <= now);
-        commit::why(&app.shown(), now, selected).map(|why| if is_violated { why.after_violation() } else { why })
+        commit::why(model.shown(), now, selected).map(|why| if is_violated { why.after_violation() } else { why })
     });
     (move || current(shown).map(|mut why| {
         // The list of the copies says this.
@@ -89,15 +90,15 @@ fn copies(all: &[(NodeId, Copy)], kind: Copy, selected: Option<LogCell>) -> Opti
 pub(super) fn actions() -> AnyView {
     let step = |by: i64, name: &'static str, sign: &'static str| {
         let go = act(move || {
-            let app = app();
-            if let Some((id, index)) = untrack(|| neighbour(&app, by)) {
-                app.select(Selection::Entry(id, index));
+            let model = model();
+            if let Some((id, index)) = untrack(|| neighbour(&model, by)) {
+                send(Command::Select(Selection::Entry(id, index)));
             }
         });
-        view! { <button aria-label=name title=name aria-disabled=text(move |app| neighbour(app, by).is_none().to_string()) on:click=go>{sign}</button> }
+        view! { <button aria-label=name title=name aria-disabled=text(move |model| neighbour(model, by).is_none().to_string()) on:click=go>{sign}</button> }
     };
-    let question = text(|app| match app.signals.selected.get() {
-        Selection::Entry(id, index) => app
+    let question = text(|model| match signals().selected.get() {
+        Selection::Entry(id, index) => model
             .shown()
             .node(id)
             .map(|node| why::of_entry(node, index))
@@ -108,11 +109,11 @@ pub(super) fn actions() -> AnyView {
 }
 
 /// Returns the entry so far after the selected one. A snapshot counts as one entry.
-fn neighbour(app: &App, by: i64) -> Option<LogCell> {
-    let Selection::Entry(id, index) = app.signals.selected.get() else {
+fn neighbour(model: &Model, by: i64) -> Option<LogCell> {
+    let Selection::Entry(id, index) = signals().selected.get() else {
         return None;
     };
-    let (cluster, index) = (app.shown(), LogIndex(index.0.checked_add_signed(by)?));
+    let (cluster, index) = (model.shown(), LogIndex(index.0.checked_add_signed(by)?));
     let node = cluster.node(id)?;
     (node.snapshot_index.max(LogIndex(1))..=node.last_index())
         .contains(&index)

@@ -8,7 +8,10 @@ use page_protocol::{Comparison, ConfirmableAction, Request};
 use raft_core::{Instant, NodeId};
 use story::flights::Flight;
 
-use crate::control::app::{App, app};
+use crate::model::Model;
+use crate::shell::host::{model, send};
+use crate::shell::learn::own_lessons;
+use crate::shell::signals::signals;
 use crate::state::inside::selection::Selection;
 use crate::state::panel::Panel;
 use crate::views::asking;
@@ -22,17 +25,17 @@ use crate::views::common::widgets::{
 pub(crate) fn InstantPanel() -> impl IntoView {
     let name = NodeRef::<Input>::new();
     let note = NodeRef::<Input>::new();
-    let is_present = || flag(|app| !app.shows_past());
+    let is_present = || flag(|model| !model.shows_past());
     let run_name = Box::new(|| {
-        let app = app();
-        app.signals.panel.track();
-        let panel = app.panel.borrow();
+        let model = model();
+        signals().panel.track();
+        let panel = model.panel();
         panel.shown().map(|run| run.name.clone()).unwrap_or_default()
     });
     let pinned = Box::new(|| {
-        let app = app();
-        app.signals.version.track();
-        let cluster = app.shown();
+        let model = model();
+        signals().version.track();
+        let cluster = model.shown();
         cluster
             .moment
             .as_ref()
@@ -47,19 +50,19 @@ pub(crate) fn InstantPanel() -> impl IntoView {
             <h4>"This instant"</h4>
             {field::line(note, "note", "Note at this instant", pinned, Request::Note)}
             {field::line(name, "name", "Name of this run", run_name, Request::Rename)}
-            <button data-do="go-live" disabled=flag(are_processes) title=text(|app| if are_processes(app) {
+            <button data-do="go-live" disabled=flag(are_processes) title=text(|model| if are_processes(model) {
                 "Server processes cannot be rolled back. To start a branch from here, act on a node.".to_owned()
             } else {
                 "Let real Workers continue from this instant. The page asks first.".to_owned()
             }) on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Go on live from here"</button>
-            <button data-do="add-step" title="Write a lesson about this run" on:click=widgets::act(|| app().add_step())>"Add a step"</button>
+            <button data-do="add-step" title="Write a lesson about this run" on:click=widgets::act(|| own_lessons::add_step())>"Add a step"</button>
         </div>
         <Notes />
     }
 }
 
-fn are_processes(app: &App) -> bool {
-    app.live.borrow().are_processes()
+fn are_processes(model: &Model) -> bool {
+    model.live().are_processes()
 }
 
 /// An action on the selected message: the action, the name by which tests find its button, and the label.
@@ -77,9 +80,7 @@ const OPERATIONS: [Operation; 5] = [
 #[component]
 fn OnTheWay() -> impl IntoView {
     Effect::new(|| {
-        let app = app();
-        app.signals.version.track();
-        app.follow_messages();
+        signals().version.track();
     });
     let none = "Stop time or show the past to drop, hold, duplicate or deliver messages here.";
     panel_list(move |panel| {
@@ -99,7 +100,7 @@ fn Messages() -> impl IntoView {
     };
     let fire = widgets::on(|event: web_sys::Event| {
         if let Ok(node) = event_target_value(&event).parse() {
-            app().act(trace::UserAction::FireTimer(NodeId(node)));
+            send(trace::UserAction::FireTimer(NodeId(node)));
         }
     });
     view! {
@@ -114,7 +115,7 @@ fn Messages() -> impl IntoView {
                 <option value="">"fire the timer of…"</option>
                 {panel_list(|panel| panel.timeline.members.iter().copied().map(widgets::node_option).collect())}
             </select>
-            <p class="hint" hidden=flag(|app| !app.options().features.pre_vote && !app.options().features.check_quorum)>
+            <p class="hint" hidden=flag(|model| !model.options().features.pre_vote && !model.options().features.check_quorum)>
                 "A fired timer elects nobody while the other nodes hear a leader: they refuse their votes. To change the leader, choose Make leader on the card of a node."
             </p>
         </div>

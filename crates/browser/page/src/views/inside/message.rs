@@ -6,9 +6,10 @@ use story::cards::{CardRequest, MessageCard, SentMessage};
 
 use super::instant::{grabbed, held_operations};
 use super::{parts, rule};
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::why::fetch_card;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
+use crate::shell::why::fetch_card;
 use crate::views::common::widgets::{act, current, item, panel_list, text};
 
 pub(super) fn body(sent: SentMessage) -> AnyView {
@@ -52,22 +53,22 @@ fn follow(sent: SentMessage) -> (RwSignal<Option<MessageCard>>, RwSignal<String>
         RwSignal::new(false),
     );
     let state = Memo::new(move |_| {
-        let app = app();
-        app.signals.version.track();
-        app.signals.panel.track();
+        let model = model();
+        signals().version.track();
+        signals().panel.track();
         // While the present runs, only the arrival changes the card.
-        let is_flying = app
+        let is_flying = model
             .shown()
             .flights
-            .arriving(app.shown_at())
+            .arriving(model.shown_at())
             .any(|flight| flight.id == sent.id);
-        let at = (app.shows_past() || app.is_time_stopped()).then(|| app.shown_at());
-        let receiver = app
+        let at = (model.shows_past() || model.is_time_stopped()).then(|| model.shown_at());
+        let receiver = model
             .shown()
             .node(sent.to)
             .filter(|_| is_flying)
             .map(|node| (node.label(), node.last_index()));
-        (app.shown_run(), at, receiver, grabbed(&app.panel.borrow()).copied())
+        (model.shown_run(), at, receiver, grabbed(model.panel()).copied())
     });
     Effect::new(move |asked: Option<Option<_>>| {
         let (asked, state) = (asked.flatten(), Some(state.get()));
@@ -95,7 +96,7 @@ pub(super) fn actions() -> AnyView {
         let button = |(action, name, label): (_, &'static str, &'static str)| {
             item(name.to_owned(), move || {
                 let press = act(move || {
-                    app().request(Request::AlterMessage(action));
+                    send(Request::AlterMessage(action));
                     parts::return_to_stage();
                 });
                 view! { <button data-do=name on:click=press>{label}</button> }

@@ -8,7 +8,9 @@ use story::cluster::{Node, RunState};
 use story::quorum::Tally;
 
 use super::{entry, parts};
-use crate::control::app::{App, app};
+use crate::model::{Command, Model};
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::inside::election::{Vote, tally, votes};
 use crate::state::inside::node::{details, in_memory, on_disk, question_of_detail, recovered};
 use crate::state::inside::selection::Selection;
@@ -18,20 +20,24 @@ use crate::views::common::widgets::{Item, Text, act, current, flag, item, list, 
 use crate::views::ring::node_acts::{self, NodeAct};
 
 /// Follows a value of a node. It is the default until the node has reported its state.
-fn follow<T: Default + PartialEq + Send + Sync + 'static>(id: NodeId, look: fn(&App, &Node, &Status) -> T) -> Memo<T> {
+fn follow<T: Default + PartialEq + Send + Sync + 'static>(
+    id: NodeId,
+    look: fn(&Model, &Node, &Status) -> T,
+) -> Memo<T> {
     Memo::new(move |_| {
-        let app = app();
-        app.signals.version.track();
-        app.shown()
+        let model = model();
+        signals().version.track();
+        model
+            .shown()
             .node(id)
-            .and_then(|node| Some(look(&app, node, node.status.as_ref()?)))
+            .and_then(|node| Some(look(&model, node, node.status.as_ref()?)))
             .unwrap_or_default()
     })
 }
 
 pub(super) fn body(id: NodeId) -> AnyView {
-    let says = move |say: fn(&App, &Node) -> String| {
-        text(move |app| app.shown().node(id).map(|node| say(app, node)).unwrap_or_default())
+    let says = move |say: fn(&Model, &Node) -> String| {
+        text(move |model| model.shown().node(id).map(|node| say(model, node)).unwrap_or_default())
     };
     let failure = says(|_, node| {
         if let RunState::Failed(why) = &node.power {
@@ -40,8 +46,8 @@ pub(super) fn body(id: NodeId) -> AnyView {
             String::new()
         }
     });
-    let kept = says(|app, node| {
-        if node.is_in_memory() && !app.shows_past() {
+    let kept = says(|model, node| {
+        if node.is_in_memory() && !model.shows_past() {
             "only in memory here: a crash erases it"
         } else {
             "survives a crash (figure 2)"
@@ -62,13 +68,13 @@ pub(super) fn body(id: NodeId) -> AnyView {
             let with_question = |(name, value)| (name, value, question_of_detail(name, node.id, status));
             Vec::from_iter(details(node, status).into_iter().map(with_question))
         }),
-        follow(id, |app, node, _| (votes(&app.shown(), node.id), tally(node))),
+        follow(id, |model, node, _| (votes(model.shown(), node.id), tally(node))),
     );
     view! {
         <p class="bad">{failure}</p>
         <div class="durable"><h4>"Disk "<small>{kept}</small></h4>{parts::fields(follow(id, |_, node, status| on_disk(node, status)))}</div>
         <div class="volatile">
-            <h4>"Memory "<small>{lost}</small></h4>{parts::fields(follow(id, |app, node, status| in_memory(node, status, app.shown_at())))}
+            <h4>"Memory "<small>{lost}</small></h4>{parts::fields(follow(id, |model, node, status| in_memory(node, status, model.shown_at())))}
             {move || current(leads).then(|| followers(id))}
         </div>
         {move || election(current(ballots))}
@@ -153,11 +159,11 @@ fn election((votes, tally): (Vec<Vote>, Option<Tally>)) -> Option<AnyView> {
 
 /// Returns a paragraph for each other node of the election that this leader has won.
 fn losers(winner: NodeId) -> AnyView {
-    app().request(Request::ExplainElection(Some(winner)));
-    on_cleanup(|| app().request(Request::ExplainElection(None)));
-    let all = follow(winner, |app, node, _| {
-        app.signals.panel.track();
-        let panel = app.panel.borrow();
+    send(Request::ExplainElection(Some(winner)));
+    on_cleanup(|| send(Request::ExplainElection(None)));
+    let all = follow(winner, |model, node, _| {
+        signals().panel.track();
+        let panel = model.panel();
         let election = panel
             .election
             .as_ref()
@@ -176,20 +182,20 @@ pub(super) fn actions(id: NodeId) -> AnyView {
     let button = move |node_act: &'static NodeAct| {
         let press = act(move || {
             // Without a selection, the card would turn to the next leader.
-            app().signals.selected.set(Selection::Node(id));
+            send(Command::SelectQuietly(Selection::Node(id)));
             parts::return_to_stage();
             (node_act.does)(id);
         });
-        view! { <button disabled=flag(move |app| !node_act.can_be_done(app, id)) on:click=press>{text(move |app| (node_act.label)(app, id).to_owned())}</button> }
+        view! { <button disabled=flag(move |model| !node_act.can_be_done(model, id)) on:click=press>{text(move |model| (node_act.label)(model, id).to_owned())}</button> }
     };
-    let last = move |app: &App| app.shown().node(id).map(Node::last_index).unwrap_or_default();
+    let last = move |model: &Model| model.shown().node(id).map(Node::last_index).unwrap_or_default();
     let is_unfolded = RwSignal::new(false);
     view! {
         {node_acts::COMMON.iter().map(button).collect_view()}
         <button class="more-actions" data-do="more-actions" aria-expanded=text(move |_| current(is_unfolded).to_string()) on:click=act(move || is_unfolded.update(|it| *it = !*it))>"More"</button>
         <div hidden=flag(move |_| !current(is_unfolded))>
             {node_acts::FURTHER.iter().map(button).collect_view()}
-            <button disabled=flag(move |app| last(app) == LogIndex::ZERO) on:click=act(move || asking::open_card(Selection::Entry(id, last(&app()))))>"Its last entry"</button>
+            <button disabled=flag(move |model| last(model) == LogIndex::ZERO) on:click=act(move || asking::open_card(Selection::Entry(id, last(&model()))))>"Its last entry"</button>
         </div>
     }
     .into_any()

@@ -4,8 +4,10 @@ use leptos::prelude::*;
 use story::cards::{Field, LogCell};
 use web_sys::{FocusEvent, PointerEvent};
 
-use crate::control::app::app;
-use crate::control::browser;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::{model, send};
 use crate::views::asking::{self, questions};
 use crate::views::common::widgets::{self, Text, act, current, item, list};
 
@@ -25,7 +27,7 @@ pub(super) fn frame(name: &str, title: Text, close: fn(), body: AnyView, actions
 
 /// Closes the card of the selection.
 pub(super) fn close() {
-    app().close_card();
+    send(Command::CloseCard);
     asking::return_focus();
 }
 
@@ -33,10 +35,10 @@ pub(super) fn close() {
 pub(super) fn return_to_stage() {
     let is_ring_away = browser::find(".ring-stage").is_some_and(|ring| ring.get_bounding_client_rect().top() < 0.0);
     if is_ring_away {
-        app().close_card();
+        send(Command::CloseCard);
         browser::window().scroll_to_with_x_and_y(0.0, 0.0);
         browser::focus(".cluster");
-    } else if app().shows_lesson() {
+    } else if model().shows_lesson() {
         close();
     }
 }
@@ -52,7 +54,7 @@ pub(super) fn paragraphs(lines: Vec<String>) -> AnyView {
 /// Lights these entries in the logs.
 pub(super) fn light(cells: Vec<LogCell>) {
     questions().meant.set(cells);
-    app().redraw();
+    frames::redraw();
 }
 
 /// Returns a row that lights its entries when a person points at it, taps it, or moves the focus into it.

@@ -5,11 +5,12 @@ use page_protocol::{Cause, CauseMessage, Explanation, FurtherQuestion};
 use web_sys::KeyboardEvent;
 
 use super::{parts, rule};
-use crate::control::app::app;
-use crate::control::browser;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::inside::selection::SideTab;
 use crate::state::inside::sentence_message::message_of;
-use crate::state::stage::player::Command;
 use crate::views::asking::{self, questions};
 use crate::views::common::canvas;
 use crate::views::common::widgets::{self, act, clock, flag, text};
@@ -22,15 +23,15 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
     let questions = questions();
     // A person who selects something wants to see the card.
     Effect::new(move |before: Option<_>| {
-        let tab = app().signals.side_tab.get();
+        let tab = signals().side_tab.get();
         if before.is_some_and(|before| before != tab) {
             untrack(|| questions.close());
         }
         tab
     });
     let shown_run = Memo::new(|_| {
-        app().signals.version.track();
-        app().shown_run()
+        signals().version.track();
+        model().shown_run()
     });
     Effect::new(move || {
         let shown = shown_run.get();
@@ -55,20 +56,20 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
     };
     let never_changes =
         flag(move |_| questions.follows.get() || questions.change(false).or(questions.change(true)).is_none());
-    let turn = |command: Command, name: &'static str, sign: &'static str| view! { <button aria-label=name title=name on:click=act(move || app().command(command.clone()))>{sign}</button> };
+    let turn = |command: PlayerCommand, name: &'static str, sign: &'static str| view! { <button aria-label=name title=name on:click=act(move || send(command.clone()))>{sign}</button> };
     let actions = view! {
         <div hidden=never_changes>
             {change(false, "‹ Previous change", "Show when this value changed before (←)")}
             {change(true, "Next change ›", "Show when this value changes next (→)")}
         </div>
-        <div class="answer-turns" hidden=flag(move |_| !questions.follows.get())>{turn(Command::Previous, "Previous sentence", "‹")}{turn(Command::Next, "Next sentence", "›")}</div>
+        <div class="answer-turns" hidden=flag(move |_| !questions.follows.get())>{turn(PlayerCommand::Previous, "Previous sentence", "‹")}{turn(PlayerCommand::Next, "Next sentence", "›")}</div>
     };
     let message = move || {
         questions
             .sentence
             .read()
             .as_ref()
-            .and_then(|it| message_of(it, &app().shown_lanes()))
+            .and_then(|it| message_of(it, model().shown_lanes()))
     };
     let switch = move || {
         questions
@@ -76,7 +77,7 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
             .read()
             .iter()
             .find_map(|it| it.switch)
-            .filter(|_| !app().shows_lesson())
+            .filter(|_| !model().shows_lesson())
     };
     let content = view! {
         <p class="answer-refusal" role="status">{text(move |_| questions.refusal.get())}</p>
@@ -99,17 +100,16 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
 fn follow_sentences() {
     let questions = questions();
     let shown = Memo::new(move |_| {
-        let app = app();
+        let model = model();
         questions.follows.get().then(|| {
-            app.signals.version.track();
-            (app.shown_run(), app.shown_sentence())
+            signals().version.track();
+            (model.shown_run(), model.shown_sentence())
         })
     });
     Effect::new(move |followed: Option<bool>| {
-        let (app, follows) = (app(), shown.read().is_some());
+        let (model, follows) = (model(), shown.read().is_some());
         // The visit of a cause shows another sentence, too, but belongs to this answer.
-        let is_visit =
-            questions.visited.get_untracked().is_some() && app.shows_past() && app.player().chosen_at().is_none();
+        let is_visit = questions.visited.get_untracked().is_some() && model.shows_past() && model.chosen_at().is_none();
         if follows && followed == Some(true) && !is_visit {
             untrack(|| questions.ask_about_sentence());
         }
@@ -150,7 +150,7 @@ fn rules() -> AnyView {
 
 fn close() {
     questions().close();
-    if app().signals.side_tab.get_untracked() == SideTab::Inside {
+    if signals().side_tab.get_untracked() == SideTab::Inside {
         browser::focus("#inside");
     } else {
         asking::return_focus();
@@ -175,10 +175,10 @@ fn key_down(event: KeyboardEvent) {
         // Arrows scroll the text or the code that has the focus.
         _ if browser::find(".answer :is(.card-body, .source):focus").is_some() => return,
         key @ ("ArrowLeft" | "ArrowRight") if questions.follows.get_untracked() => {
-            app().command(if key == "ArrowLeft" {
-                Command::Previous
+            send(if key == "ArrowLeft" {
+                PlayerCommand::Previous
             } else {
-                Command::Next
+                PlayerCommand::Next
             });
             browser::focus(".answer");
         }

@@ -4,7 +4,9 @@ use leptos::prelude::*;
 use page_protocol::{ConfirmableAction, Progress, Request};
 use story::recovery::{data_loss, recovers_by_itself};
 
-use crate::control::app::{App, app};
+use crate::model::Model;
+use crate::shell::host::{model, notify, send};
+use crate::shell::signals::signals;
 use crate::state::panel::Panel;
 use crate::views::common::widgets::{RequestButton, act, flag, item, panel_list, panel_text, text};
 
@@ -23,20 +25,20 @@ pub(crate) fn Offers() -> impl IntoView {
 
 /// The offer to recover a cluster that can elect no leader. Server processes have a command for that.
 fn recovery() -> AnyView {
-    let loss = |app: &App| data_loss(&app.shown()).filter(|_| !recovers_by_itself(&app.shown()));
-    let are_processes = |app: &App| !app.shows_past() && app.shown().are_processes();
-    let is_hidden = flag(move |app| {
-        app.signals.panel.track();
-        loss(app).is_none() || app.panel.borrow().confirmation.is_some()
+    let loss = |model: &Model| data_loss(model.shown()).filter(|_| !recovers_by_itself(model.shown()));
+    let are_processes = |model: &Model| !model.shows_past() && model.shown().are_processes();
+    let is_hidden = flag(move |model| {
+        signals().panel.track();
+        loss(model).is_none() || model.panel().confirmation.is_some()
     });
-    let ask = act(|| match app().may_ask_recorder() {
-        Ok(()) => app().request(Request::Ask(ConfirmableAction::Recover)),
-        Err(why) => app().notify(format!("The cluster cannot be recovered: {why}.")),
+    let ask = act(|| match model().may_ask_recorder() {
+        Ok(()) => send(Request::Ask(ConfirmableAction::Recover)),
+        Err(why) => notify(format!("The cluster cannot be recovered: {why}.")),
     });
     view! {
         <div class="offer recovery" role="status" hidden=is_hidden>
-            <span>{text(move |app| loss(app).map(|loss| loss.to_string()).unwrap_or_default())}</span>
-            <span hidden=flag(move |app| !are_processes(app))>"Stop all nodes, and run “ftq store recover”."</span>
+            <span>{text(move |model| loss(model).map(|loss| loss.to_string()).unwrap_or_default())}</span>
+            <span hidden=flag(move |model| !are_processes(model))>"Stop all nodes, and run “ftq store recover”."</span>
             <button data-do="recover" data-next="[data-do=unask]" hidden=flag(are_processes) title="Show what each copy has, and what may be lost" on:click=ask>"Recover…"</button>
         </div>
     }
@@ -63,7 +65,7 @@ fn questions_and_undo() -> AnyView {
             }));
         } else if panel.can_undo {
             offers.push(item("undo".to_owned(), || view! {
-                <div class="offer" hidden=flag(App::shows_past)>
+                <div class="offer" hidden=flag(Model::shows_past)>
                     <span>"The cluster was rolled back."</span>
                     <RequestButton name="undo".to_owned() label="Undo" title="Restore the undone history, and discard everything since the rollback"
                         does=Request::Ask(ConfirmableAction::UndoGoingBack) />

@@ -3,7 +3,8 @@
 use leptos::prelude::*;
 use node::protocol::Storage;
 
-use crate::control::app::{App, app};
+use crate::model::{Command, Model};
+use crate::shell::host::{model, send, settings_with};
 use crate::views::common::dialog;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{act, flag, text};
@@ -37,9 +38,9 @@ pub(crate) fn Header() -> impl IntoView {
 /// Badges about this computer, browser or cluster. None is visible if all is well.
 #[component]
 fn Circumstances() -> impl IntoView {
-    let slot = app().slot.slot;
-    let in_memory = |app: &App| {
-        app.shown().nodes().find_map(|node| match &node.storage {
+    let slot = model().home().slot;
+    let in_memory = |model: &Model| {
+        model.shown().nodes().find_map(|node| match &node.storage {
             Some(Storage::Memory { why }) => Some(why.clone()),
             Some(Storage::Process { in_memory: true, .. }) => Some("This is set in cluster.toml".to_owned()),
             _ => None,
@@ -47,22 +48,22 @@ fn Circumstances() -> impl IntoView {
     };
     view! {
         <div class="circumstances">
-            <span class="pill warn storage" hidden=flag(move |app| in_memory(app).is_none())
-                title=text(move |app| in_memory(app).unwrap_or_default())>"logs in memory: a crash erases them"</span>
-            <span class="pill processes" hidden=flag(|app| !app.shown().are_processes())
+            <span class="pill warn storage" hidden=flag(move |model| in_memory(model).is_none())
+                title=text(move |model| in_memory(model).unwrap_or_default())>"logs in memory: a crash erases them"</span>
+            <span class="pill processes" hidden=flag(|model| !model.shown().are_processes())
                 title="Each node is a server process. A click kills it, like kill -9.">"real processes"</span>
             <span class="pill" hidden={slot == 0} data-word="tab-cluster">
                 {format!("this tab: cluster {}", slot + 1)}
             </span>
-            <button class="pill warn" title="The timers do not fit the delays of the links" hidden=flag(|app| !settings::are_timers_too_short(app))
+            <button class="pill warn" title="The timers do not fit the delays of the links" hidden=flag(|model| !settings::are_timers_too_short(model))
                 on:click=act(settings::open_at_timers)>"timers too short"</button>
-            <span class="pill warn busy" role="status" hidden=flag(|app| app.too_busy().is_none())>
-                <span title=text(|app| app.too_busy().map(|busy| busy.to_string()).unwrap_or_default())>
-                    {text(|app| app.too_busy().map(|busy| format!("{busy} ")).unwrap_or_default())}
+            <span class="pill warn busy" role="status" hidden=flag(|model| model.too_busy().is_none())>
+                <span title=text(|model| model.too_busy().map(|busy| busy.to_string()).unwrap_or_default())>
+                    {text(|model| model.too_busy().map(|busy| format!("{busy} ")).unwrap_or_default())}
                 </span>
-                <button title=text(|app| app.too_busy().map(|busy| busy.to_string()).unwrap_or_default())
-                    on:click=act(|| if let Some(busy) = app().too_busy() { app().set_rate(busy.speed) })>
-                    {text(|app| app.too_busy().map(|busy| format!("Too busy: slow to {} %", (busy.speed * 1e3).round() / 10.0)).unwrap_or_default())}
+                <button title=text(|model| model.too_busy().map(|busy| busy.to_string()).unwrap_or_default())
+                    on:click=act(|| if let Some(busy) = model().too_busy() { send(Command::ChangeSettings(settings_with(|settings| settings.rate = busy.speed))) })>
+                    {text(|model| model.too_busy().map(|busy| format!("Too busy: slow to {} %", (busy.speed * 1e3).round() / 10.0)).unwrap_or_default())}
                 </button>
             </span>
         </div>

@@ -6,13 +6,14 @@
 use std::cell::Cell;
 
 use js_sys::Promise;
-use leptos::prelude::WithUntracked;
 use wasm_bindgen_futures::JsFuture;
 
 use super::{page, question_mounts, translated_document};
-use crate::control::app::{app, link};
-use crate::control::browser::{self, site_files};
-use crate::control::language;
+use crate::shell::browser::{self, site_files};
+use crate::shell::frames;
+use crate::shell::host::{model, show_notice};
+use crate::shell::language;
+use crate::shell::sharing::link;
 use crate::state::notices::Notice;
 
 /// How long the page waits for a first leader before it fetches the views, in wall milliseconds.
@@ -28,17 +29,17 @@ thread_local! {
 pub(crate) fn fetch_in_time() {
     let had_leader = Cell::new(false);
     let look = move || {
-        let app = app();
-        if !had_leader.get() && app.live.borrow().leader().is_some() {
+        let model = model();
+        if !had_leader.get() && model.live().leader().is_some() {
             had_leader.set(true);
             browser::mark("first leader");
         }
-        if had_leader.get() || !app.signals.notices.with_untracked(Vec::is_empty) {
+        if had_leader.get() || !model.notices().is_empty() {
             fetch();
         }
     };
     look();
-    app().on_frame(look);
+    frames::on_frame(look);
     // The reader of a link waits for that, and not for an election.
     browser::after(if link().is_some() { 0 } else { PATIENCE_MS }, fetch);
 }
@@ -94,7 +95,7 @@ fn fetch_question_views() {
         let style = JsFuture::from(site_files::add_style("questions.css"));
         match (link_question_views().await, style.await) {
             (Ok(mount), Ok(_)) => mount(),
-            _ => app().show_notice(Notice::with_reload(
+            _ => show_notice(Notice::with_reload(
                 "Part of the page did not load, so Why? and other questions get no answer. Check the connection and reload the page.".to_owned(),
             )),
         }

@@ -4,9 +4,13 @@ use leptos::html::Input;
 use leptos::prelude::*;
 use page_protocol::LIVE;
 
-use crate::control::app::{App, app, ask_a_person};
-use crate::control::browser::{self, builds};
-use crate::control::learn::learning::learning;
+use crate::model::{Command, Model};
+use crate::shell::browser::{self, builds};
+use crate::shell::host::{model, send, show_notice};
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
+use crate::shell::storage_watch;
+use crate::shell::storage_watch::ask_a_person;
 use crate::state::notices::Notice;
 use crate::views::asking::question_views;
 use crate::views::common::widgets::{act, flag, text};
@@ -17,10 +21,10 @@ use crate::views::settings::delete_dialogs::ask_to_delete;
 /// The notices that were not dismissed yet, and the notice about storage while it applies.
 #[component]
 pub(crate) fn Notices() -> impl IntoView {
-    let notices = app().signals.notices;
+    let notices = signals().notices;
     let beside_lesson = Memo::new(|_| {
-        app().signals.version.track();
-        shows_simulated_lesson(&app())
+        signals().version.track();
+        shows_simulated_lesson(&model())
     });
     let shown = move || {
         let waits = move |notice: &Notice| beside_lesson.get() && notice.is_of_live;
@@ -28,7 +32,7 @@ pub(crate) fn Notices() -> impl IntoView {
     };
     browser::spawn(async {
         if let Some(notice) = builds::replaced_site_notice().await {
-            app().show_notice(notice);
+            show_notice(notice);
         }
     });
     view! {
@@ -42,7 +46,7 @@ pub(crate) fn Notices() -> impl IntoView {
                     <span>{notice.text.clone()}</span>
                     <button hidden={!notice.offers_reload} on:click=act(builds::reload)>"Reload"</button>
                     <button aria-label="Dismiss" on:click=act(move || {
-                        notices.update(|notices| notices.retain(|kept| *kept != notice));
+                        send(Command::Dismiss(notice.clone()));
                     })>"✕"</button>
                 </div>
             }).collect_view()}
@@ -50,15 +54,15 @@ pub(crate) fn Notices() -> impl IntoView {
 }
 
 /// Reports whether the shown nodes belong to a lesson, and not to the live cluster.
-fn shows_simulated_lesson(app: &App) -> bool {
-    let is_other_run = app.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE);
+fn shows_simulated_lesson(model: &Model) -> bool {
+    let is_other_run = model.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE);
     learning().lesson.with(Option::is_some) && is_other_run
 }
 
 /// The link that the page could not copy. It is selected, so a person only has to copy it.
 #[component]
 fn LinkToCopy() -> impl IntoView {
-    let link = app().signals.link_to_copy;
+    let link = signals().link_to_copy;
     let field = NodeRef::<Input>::new();
     Effect::new(move || {
         let text = link.get();
@@ -87,12 +91,12 @@ fn LinkToCopy() -> impl IntoView {
 #[component]
 fn StorageNotice() -> impl IntoView {
     view! {
-        <div class="notice bad storage-notice" hidden=flag(|app| app.storage.text().is_empty() || shows_simulated_lesson(app))>
-            <span>{text(|app| app.storage.text())}</span>
-            <button hidden=flag(|app| app.storage.full.get().is_empty() || app.storage.delete.get().is_empty()) on:click=act(ask_to_delete)>
-                {text(|app| app.storage.delete.get())}
+        <div class="notice bad storage-notice" hidden=flag(|model| storage_watch::watch().text().is_empty() || shows_simulated_lesson(model))>
+            <span>{text(|_| storage_watch::watch().text())}</span>
+            <button hidden=flag(|_| storage_watch::watch().full.get().is_empty() || storage_watch::watch().delete.get().is_empty()) on:click=act(ask_to_delete)>
+                {text(|_| storage_watch::watch().delete.get())}
             </button>
-            <button hidden=flag(|app| app.storage.ask.get().is_empty()) on:click=act(ask_a_person)>{text(|app| app.storage.ask.get())}</button>
+            <button hidden=flag(|_| storage_watch::watch().ask.get().is_empty()) on:click=act(ask_a_person)>{text(|_| storage_watch::watch().ask.get())}</button>
         </div>
     }
 }

@@ -6,10 +6,13 @@ use leptos::prelude::*;
 use super::header::Header;
 use super::side::Side;
 use super::splitter::Splitters;
-use crate::control::app::{app, link};
-use crate::control::language::translated;
-use crate::control::learn::teaching::editor;
-use crate::control::{browser, history, script_api};
+use crate::model::Command;
+use crate::shell::host::send;
+use crate::shell::language::translated;
+use crate::shell::later_effects;
+use crate::shell::learn::teaching::editor;
+use crate::shell::sharing::link;
+use crate::shell::{browser, history, script_api};
 use crate::state::folds::Part;
 use crate::views::asking;
 use crate::views::common::folding::{FoldButton, WorkbenchButton};
@@ -56,6 +59,7 @@ pub(crate) fn mount() {
     if let Some(starting) = browser::document().get_element_by_id("starting") {
         starting.remove();
     }
+    later_effects::start(|sentence| translated(&sentence.claim.to_string()));
     // Signals end with the view that creates them, so these are created outside of all views.
     asking::questions();
     let mounts: [Mount; 12] = [
@@ -94,18 +98,15 @@ pub(crate) fn mount() {
     mount_each(&mounts);
     stage::start();
     messages::show_words();
-    app().start_story(|sentence| translated(&sentence.claim.to_string()));
     asking::start();
     message_clicks::start();
     keys::install();
     focus::keep_in_panels();
     canvas::follow_system_colours();
-    app().start_recorder();
-    app().follow_members();
+    send(Command::StartRecorder);
     history::follow();
     embedding::start();
     gallery::start();
     script_api::install();
-    link().into_iter().for_each(|(kind, _)| app().await_link(kind));
-    app().touch();
+    link().into_iter().for_each(|(kind, _)| send(Command::AwaitLink(kind)));
 }

@@ -3,8 +3,8 @@
 use leptos::prelude::*;
 
 use super::page::{Mount, mount_each};
-use crate::control::browser;
-use crate::control::what_if::broken_runs;
+use crate::shell::browser;
+use crate::shell::what_if::broken_runs;
 use crate::views::asking::question_views::{self, QuestionViews};
 use crate::views::asking::questions;
 use crate::views::given_logs::{self, GivenLogsDialog};

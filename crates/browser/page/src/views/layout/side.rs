@@ -6,8 +6,10 @@ use web_sys::KeyboardEvent;
 use super::confirmations::Offers;
 use super::notices::Notices;
 use super::splitter;
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::model::{Command, Model};
+use crate::shell::browser;
+use crate::shell::host::send;
+use crate::shell::signals::signals;
 use crate::state::inside::selection::SideTab;
 use crate::views::asking::{self, question_views};
 use crate::views::common::screen::Source;
@@ -29,14 +31,14 @@ const TABS: &[(SideTab, &str, &str, &str)] = &[
 fn turn_to(position: usize) {
     let (tab, _, _, tab_of) = TABS[position % TABS.len()];
     asking::questions().close();
-    app().signals.side_tab.set(tab);
+    send(Command::ShowTab(tab));
     browser::focus(tab_of);
 }
 
 /// The whole column.
 #[component]
 pub(crate) fn Side() -> impl IntoView {
-    let chosen = app().signals.side_tab;
+    let chosen = signals().side_tab;
     let is_hidden = move |tab: SideTab| -> Flag { Box::new(move || chosen.get() != tab) };
     let tabs = TABS.iter().enumerate().map(|(position, (tab, name, panel, _))| {
         let is_chosen = move || chosen.get() == *tab;
@@ -53,11 +55,11 @@ pub(crate) fn Side() -> impl IntoView {
         view! {
             <button role="tab" aria-controls=*panel aria-selected=text(move |_| is_chosen().to_string())
                 tabindex=text(move |_| if is_chosen() { "0" } else { "-1" }.to_owned()) on:click=act(move || turn_to(position)) on:keydown=key>
-                {text(move |app| if *tab == SideTab::Story && app.shows_lesson() { "Lesson" } else { name }.to_owned())}
+                {text(move |model| if *tab == SideTab::Story && model.shows_lesson() { "Lesson" } else { name }.to_owned())}
             </button>
         }
     });
-    let waiting = |app: &App| match app.clients.borrow().waiting() {
+    let waiting = |model: &Model| match model.clients().waiting() {
         0 => String::new(),
         waiting => format!("{waiting} waiting"),
     };

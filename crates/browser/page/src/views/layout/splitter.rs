@@ -6,8 +6,9 @@ use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, KeyboardEvent, PointerEvent};
 
-use crate::control::browser;
-use crate::control::browser::site_storage::Store;
+use crate::shell::browser;
+use crate::shell::browser::site_storage::Store;
+use crate::shell::frames;
 use crate::views::common::widgets;
 
 /// A line, and the size that it changes.
@@ -143,6 +144,6 @@ impl Splitter {
             let _ = root.style().remove_property(&property);
             Store::Local.remove(self.size);
         }
-        crate::control::app::app().touch();
+        frames::touch();
     }
 }

@@ -7,7 +7,7 @@ use translation::Translator;
 use wasm_bindgen::prelude::*;
 use web_sys::{Element, Node, NodeList};
 
-use crate::control::browser;
+use crate::shell::browser;
 
 /// The attributes that people read or hear.
 const ATTRIBUTES: [&str; 8] = [

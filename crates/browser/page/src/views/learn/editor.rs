@@ -6,10 +6,12 @@ use leptos::prelude::*;
 use page_protocol::{Draft, DraftStep, LinkUse, TeachRequest};
 
 use super::gallery;
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::learn::learning::learning;
-use crate::control::learn::teaching::editor;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::send;
+use crate::shell::learn::learning::learning;
+use crate::shell::learn::own_lessons;
+use crate::shell::learn::teaching::editor;
 use crate::state::learn::step_form::StepForm;
 use crate::views::common::widgets::{self, Flag, Item, act, clock, item, list, pressed};
 
@@ -65,7 +67,7 @@ fn overview() -> impl IntoView {
             .with(|draft| draft.steps.iter().enumerate().map(row).collect())
     }));
     let preview = |draft| {
-        app().send_motion_preference();
+        send(Command::SendMotionPreference);
         TeachRequest::Preview(draft)
     };
     let is_asking = RwSignal::new(false);
@@ -103,7 +105,7 @@ fn overview() -> impl IntoView {
         <div class="lesson-foot">
             <button data-do="draft-undo" disabled=|| editor().earlier.read().is_empty() on:click=act(|| editor().undo())>"Undo"</button>
             {draft_button("draft-preview", "Preview", preview)}
-            <button data-do="add-step" class="on" on:click=act(|| app().add_step())>"Add a step"</button>
+            <button data-do="add-step" class="on" on:click=act(|| own_lessons::add_step())>"Add a step"</button>
         </div>
     }
 }
@@ -113,8 +115,8 @@ fn has_no_step() -> Flag {
 }
 
 fn draft_button(name: &'static str, label: &'static str, request: fn(Draft) -> TeachRequest) -> AnyView {
-    let send = act(move || app().teach(request(editor().draft.get_untracked())));
-    view! { <button data-do=name disabled=has_no_step() on:click=send>{label}</button> }.into_any()
+    let click = act(move || own_lessons::teach(request(editor().draft.get_untracked())));
+    view! { <button data-do=name disabled=has_no_step() on:click=click>{label}</button> }.into_any()
 }
 
 fn row((position, step): (usize, &DraftStep)) -> Item {
@@ -127,13 +129,13 @@ fn row((position, step): (usize, &DraftStep)) -> Item {
             step,
             ..StepForm::default()
         }));
-        app().teach(TeachRequest::Show(draft, position as u32));
+        own_lessons::teach(TeachRequest::Show(draft, position as u32));
     };
     let delete = move || {
         let mut draft = editor().draft.get_untracked();
         if position < draft.steps.len() {
             draft.steps.remove(position);
-            app().teach(TeachRequest::Check(draft));
+            own_lessons::teach(TeachRequest::Check(draft));
         }
     };
     item(format!("{position} {at} {title}"), move || {

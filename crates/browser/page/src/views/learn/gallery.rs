@@ -6,11 +6,13 @@ use leptos::prelude::*;
 use web_sys::KeyboardEvent;
 
 use self::path::Shown;
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::language::translated;
-use crate::control::learn::learning::{self, learning};
-use crate::control::learn::learning_path;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::send;
+use crate::shell::language::translated;
+use crate::shell::learn::learning::{self, learning};
+use crate::shell::learn::learning_path;
+use crate::shell::learn::own_lessons;
 use crate::state::learn::learning_path::has_words;
 use crate::views::asking::question_views;
 use crate::views::asking::what_if_button;
@@ -49,14 +51,14 @@ pub(crate) fn start() {
     browser::on(&browser::window(), "storage", learning::reload_bookmarks);
     match learning::named_in_address() {
         Some(name) if name.is_empty() => open(),
-        Some(name) => app().open_named_lesson(name),
-        None if learning::linked_in_address().is_some() => app().open_lesson_link(),
+        Some(name) => send(Command::OpenNamedLesson(name)),
+        None if learning::linked_in_address().is_some() => own_lessons::open_lesson_link(),
         None => {}
     }
 }
 
 pub(crate) fn open() {
-    app().open_gallery();
+    send(Command::OpenGallery);
     browser::focus("#gallery");
 }
 
@@ -67,7 +69,7 @@ fn choose_lesson() {
 }
 
 pub(crate) fn close() {
-    learning().shows_gallery.set(false);
+    send(Command::CloseGallery);
     focus_button();
 }
 
@@ -122,7 +124,7 @@ pub(crate) fn Gallery() -> impl IntoView {
 }
 
 fn sight((name, label): (&'static str, &'static str)) -> AnyView {
-    view! { <button data-sight=name on:click=act(move || app().open_named_lesson(name.to_owned()))>{label}</button> }
+    view! { <button data-sight=name on:click=act(move || send(Command::OpenNamedLesson(name.to_owned())))>{label}</button> }
         .into_any()
 }
 
@@ -151,7 +153,7 @@ fn tools(shown: Shown) -> AnyView {
                 <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
                 <button data-do="what-if" title=ALTERATIONS on:click=act(what_if_button::open)>"What if…"</button>
                 <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
-                <button data-do="write-lesson" on:click=act(|| app().write_lesson())>"Write a lesson"</button>
+                <button data-do="write-lesson" on:click=act(|| own_lessons::write_lesson())>"Write a lesson"</button>
                 <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
             </div>
         </div>

@@ -18,11 +18,15 @@ use web_sys::MouseEvent;
 use self::dare::DareFoot;
 use self::hall::HallButton;
 use super::gallery;
-use crate::control::app::app;
-use crate::control::learn::learning::{self, learning};
-use crate::control::learn::learning_path::name_after;
+use crate::model::Command;
+use crate::model::player::PlayerCommand;
+use crate::shell::host::model;
+use crate::shell::host::send;
+use crate::shell::learn::learning::{self, learning};
+use crate::shell::learn::learning_path::name_after;
+use crate::shell::learn::own_lessons;
+use crate::shell::signals::signals;
 use crate::state::learn::variant::Variant;
-use crate::state::stage::player::Command;
 use crate::views::common::widgets::{Flag, Item, Text, act, flag, item, list, pressed, request, text};
 use crate::views::glossary::explained;
 
@@ -37,7 +41,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
     question::answer_by_click_on_ring();
     let best = Memo::new(seen_best);
     let close = act(|| {
-        app().learn(LearnRequest::Close);
+        send(LearnRequest::Close);
         gallery::focus_button();
     });
     view! {
@@ -53,15 +57,15 @@ pub(crate) fn LessonPanel() -> impl IntoView {
             </div>
             <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
                 <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
-                <div aria-live="polite" data-waits=flag(|app| app.tells_step())>{list(Box::new(move || { let (_, best) = best.get(); with_lesson(|view| parts(view, best.as_ref())) }))}</div>
-                <p class="how" hidden=flag(|app| !app.tells_step())>"First, watch what happens. The text follows."</p>
+                <div aria-live="polite" data-waits=flag(|model| model.tells_step())>{list(Box::new(move || { let (_, best) = best.get(); with_lesson(|view| parts(view, best.as_ref())) }))}</div>
+                <p class="how" hidden=flag(|model| !model.tells_step())>"First, watch what happens. The text follows."</p>
                 {dare::progress()}
                 <p class="how lesson-features">
                     <span class="warn" data-word="ablated" hidden=lesson_flag(|view| view.is_live || !is_rule_off())>"rule off"</span>
                     <span data-word="extension">{lesson_text(extensions)}</span>
                 </p>
                 <p class="lesson-tools">
-                    <button data-do="lesson-restart" on:click=send(LearnRequest::Restart)>"Start again"</button>
+                    <button data-do="lesson-restart" on:click=sending(LearnRequest::Restart)>"Start again"</button>
                     <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere)
                         title="Start Web Workers in this very state, beside your own cluster"
                         on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Run it live"</button>
@@ -92,7 +96,7 @@ fn Foot() -> impl IntoView {
     let is_done = |view: &LessonView| view.bookmark.done.iter().any(|(step, _)| *step == view.bookmark.step);
     let emphasis = |is_next: bool| if is_next { "on" } else { "" }.to_owned();
     let next_name = move |view: &LessonView| match (is_last(view), is_done(view)) {
-        _ if app().tells_step() => "Show the text",
+        _ if model().tells_step() => "Show the text",
         (false, true) => "Next",
         (false, false) if is_asking(view) => "Show answer",
         (false, false) => "Skip",
@@ -101,14 +105,14 @@ fn Foot() -> impl IntoView {
         (true, _) => "Gallery",
     };
     let next = act(move || {
-        if app().tells_step() {
+        if model().tells_step() {
             return go_on();
         }
         let after = untrack(|| with_lesson(|view| is_last(view).then(|| name_after(&view.name))));
         match after {
             None => go_on(),
-            Some(_) if untrack(|| with_lesson(|view| view.name == PREVIEW)) => app().write_lesson(),
-            Some(Some(name)) => app().open_named_lesson(name),
+            Some(_) if untrack(|| with_lesson(|view| view.name == PREVIEW)) => own_lessons::write_lesson(),
+            Some(Some(name)) => send(Command::OpenNamedLesson(name)),
             Some(None) => gallery::open(),
         }
     });
@@ -117,7 +121,7 @@ fn Foot() -> impl IntoView {
             <button data-do="lesson-back" hidden=lesson_flag(is_challenge) disabled=lesson_flag(|view| view.bookmark.step == 0)
                 on:click=act(|| turn(-1))>"Back"</button>
             <button data-do="lesson-undo" hidden=lesson_flag(move |view| !is_challenge(view))
-                aria-disabled=lesson_text(move |view| pressed(!can_undo(view))) on:click=send(LearnRequest::Undo)>"Undo"</button>
+                aria-disabled=lesson_text(move |view| pressed(!can_undo(view))) on:click=sending(LearnRequest::Undo)>"Undo"</button>
             <button data-do="lesson-again" class=lesson_text(move |view| emphasis(view.is_elsewhere))
                 disabled=lesson_flag(|view| view.task.is_some() && !view.is_elsewhere) on:click=act(|| turn(0))>
                 {lesson_text(|view| if view.is_elsewhere { "Return to step" } else { "Replay" }.to_owned())}
@@ -141,11 +145,11 @@ fn note(view: &LessonView) -> String {
 
 /// Returns how the live cluster differs from the one for which a task was written, if it does.
 fn unfit_cluster(view: &LessonView) -> &'static str {
-    let app = app();
-    app.signals.version.track();
-    if app.live_features() != view.features {
+    let model = model();
+    signals().version.track();
+    if model.live().options.features != view.features {
         "This task was written for other extensions than your cluster uses now."
-    } else if app.live.borrow().configuration().voters().count() != 5 {
+    } else if model.live().configuration().voters().count() != 5 {
         "This task was written for five nodes."
     } else {
         ""
@@ -154,17 +158,17 @@ fn unfit_cluster(view: &LessonView) -> &'static str {
 
 /// Says which extensions the nodes use in this step.
 fn extensions(view: &LessonView) -> String {
-    let app = app();
-    app.signals.panel.track();
-    if view.is_live && app.live_features() != view.features {
+    let model = model();
+    signals().panel.track();
+    if view.is_live && model.live().options.features != view.features {
         return String::new();
     }
     let variant = Variant {
         features: view.features,
         rules: if view.is_live {
-            app.fleet.borrow().rules
+            model.live_rules()
         } else {
-            app.panel.borrow().ablation.rules
+            model.panel().ablation.rules
         },
         is_live: view.is_live,
     };
@@ -173,9 +177,9 @@ fn extensions(view: &LessonView) -> String {
 
 /// Reports whether the nodes lack a rule at the shown instant. A script can switch one off in a later step.
 fn is_rule_off() -> bool {
-    let app = app();
-    app.signals.panel.track();
-    app.panel.borrow().ablation.rules != Rules::default()
+    let model = model();
+    signals().panel.track();
+    model.panel().ablation.rules != Rules::default()
 }
 
 /// Reports whether a challenge shows a goal that is not reached. The recorder knows of a solution before it has played it.
@@ -198,10 +202,10 @@ fn is_asking(view: &LessonView) -> bool {
 
 /// Shows the text that waits, or the answer to the open question, or else the next step.
 fn go_on() {
-    if app().tells_step() {
-        app().command(Command::Skip);
+    if model().tells_step() {
+        send(PlayerCommand::Skip);
     } else if untrack(|| with_lesson(is_asking)) {
-        app().learn(LearnRequest::Answer(NO_ANSWER));
+        send(LearnRequest::Answer(NO_ANSWER));
     } else {
         turn(1);
     }
@@ -210,14 +214,14 @@ fn go_on() {
 /// Returns a button that shares a lesson from a file or link.
 fn share_button(name: &'static str, label: &'static str, purpose: LinkUse) -> impl IntoView {
     let base64 = || with_lesson(|view| learning::own_base64(&view.name));
-    let copy = act(move || app().copy_lesson_link(untrack(base64).flatten(), purpose));
+    let copy = act(move || own_lessons::copy_lesson_link(untrack(base64).flatten(), purpose));
     view! { <button data-do=name hidden=move || base64().is_none() on:click=copy>{label}</button> }
 }
 
 /// Shows an earlier or a later step, or the same one again.
 fn turn(by: i32) {
     if let Some(step) = untrack(|| with_lesson(|view| view.bookmark.step.checked_add_signed(by))) {
-        app().learn(LearnRequest::Go(step));
+        send(LearnRequest::Go(step));
     }
 }
 
@@ -262,6 +266,7 @@ fn lesson_flag(look: impl Fn(&LessonView) -> bool + Send + 'static) -> Flag {
     Box::new(move || with_lesson(&look))
 }
 
-fn send(request: LearnRequest) -> Box<dyn FnMut(MouseEvent)> {
-    act(move || app().learn(request.clone()))
+/// Returns a click handler that sends a request about the lesson.
+fn sending(request: LearnRequest) -> Box<dyn FnMut(MouseEvent)> {
+    act(move || send(request.clone()))
 }

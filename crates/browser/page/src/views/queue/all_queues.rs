@@ -7,8 +7,8 @@ use story::cluster::{Cluster, Node};
 use web_sys::{Element, Event};
 
 use super::queue_box::item_views;
-use crate::control::app::app;
-use crate::control::load;
+use crate::model::load;
+use crate::shell::signals::signals;
 use crate::state::queue::no_queues::no_queues;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, item, list};
@@ -25,7 +25,7 @@ pub(super) fn AllQueues() -> impl IntoView {
         }
     }));
     let nodes = list(Box::new(|| {
-        (1..=app().signals.shown_members.get() as u8)
+        (1..=signals().shown_members.get() as u8)
             .map(NodeId)
             .map(widgets::node_option)
             .collect()

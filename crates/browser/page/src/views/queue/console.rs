@@ -1,7 +1,6 @@
 //! The console: the command line, its buttons, and the results.
 
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
 use std::iter;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -13,12 +12,15 @@ use node::command_line::{self, History};
 
 use super::all_queues::AllQueues;
 use super::load::Load;
-use super::queue_box::{self, MoreOperations, PushPop, QueueBox};
+use super::queue_box::{MoreOperations, PushPop, QueueBox};
 use super::run_calls::RunCalls;
-use crate::control::app::{App, Caller, app};
-use crate::control::browser::site_storage::Store;
-use crate::control::browser::{self, wall_ms};
-use crate::control::learn::learning::learning;
+use crate::model::{Command, Model};
+use crate::shell::browser::site_storage::Store;
+use crate::shell::browser::{self, wall_ms};
+use crate::shell::frames;
+use crate::shell::host::{model, send};
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::glossary::words;
 use crate::state::queue::commands;
@@ -38,13 +40,6 @@ const PATIENCE_MS: f64 = 2_000.0;
 const END_REACH_PX: i32 = 24;
 /// The most completions that are shown.
 const COMPLETIONS_SHOWN_MAX: usize = 6;
-
-thread_local! {
-    /// Commands that were entered together and have not started yet.
-    static NEXT: RefCell<VecDeque<String>> = const { RefCell::new(VecDeque::new()) };
-    /// Whether one of these has no result yet.
-    static ARE_RUNNING: Cell<bool> = const { Cell::new(false) };
-}
 
 /// The whole console.
 #[component]
@@ -73,7 +68,7 @@ pub(crate) fn Console() -> impl IntoView {
         store(&stored);
         line.set(String::new());
         at_end.set_value(true);
-        run_all(commands);
+        send(Command::Enter(commands));
         focus();
     };
     // A field has only one line, and browsers would join the commands of several.
@@ -114,7 +109,7 @@ pub(crate) fn Console() -> impl IntoView {
             }
             "Tab" if !event.shift_key() => {
                 let now = line.get_untracked();
-                let found = command_line::completions(&now, &queues(&app()));
+                let found = command_line::completions(&now, &queues(&model()));
                 if let Some(longer) = command_line::complete(&now, &found).filter(|longer| *longer != now) {
                     event.prevent_default();
                     line.set(longer);
@@ -152,7 +147,7 @@ pub(crate) fn Console() -> impl IntoView {
         <FoldButton part=Part::Queue title="All operations, their results, and a load" />
         <div class="cmd">
             <PushPop />
-            <input node_ref=input aria-label="Command" placeholder=text(|app| if app.is_unfolded(Part::Queue) || app.shows_lesson() { "a command" } else { "your number" }.to_owned()) autocomplete="off" autocapitalize="off"
+            <input node_ref=input aria-label="Command" placeholder=text(|model| if model.is_unfolded(Part::Queue) || model.shows_lesson() { "a command" } else { "your number" }.to_owned()) autocomplete="off" autocapitalize="off"
                 spellcheck="false" aria-describedby="command-hint"
                 on:input=widgets::on(move |event| line.set(event_target_value(&event))) on:keydown=widgets::on(on_key)
                 on:paste=widgets::on(paste) />
@@ -174,50 +169,16 @@ pub(crate) fn Console() -> impl IntoView {
     }
 }
 
-/// Runs commands one after the other: each starts when the one before it has its result.
-fn run_all(commands: Vec<String>) {
-    if let [command] = &commands[..] {
-        return queue_box::enter(command);
-    }
-    NEXT.with_borrow_mut(|next| next.extend(commands));
-    if !ARE_RUNNING.replace(true) {
-        run_next();
-    }
-}
-
-/// Gives up all operations without a result, and the commands after them.
-fn give_up() {
-    NEXT.with_borrow_mut(VecDeque::clear);
-    app().give_up();
-}
-
-fn run_next() {
-    let next = NEXT.with_borrow_mut(VecDeque::pop_front);
-    ARE_RUNNING.set(next.is_some());
-    if let Some(command) = next {
-        // Slow motion shows only the last one, so that the commands do not wait for it.
-        let caller = if NEXT.with_borrow(VecDeque::is_empty) {
-            Caller::Person
-        } else {
-            Caller::Script
-        };
-        // A refused command has its result at once. As a task of its own, the next one does not end on its stack.
-        app().enter(&command, caller, |_| {
-            browser::after(0, run_next);
-        });
-    }
-}
-
 /// The number of operations that have waited for a while, and a button to give them up.
 #[component]
 fn UnderWay() -> impl IntoView {
-    let waiting = |app: &App| app.clients.borrow().waiting_since(wall_ms() - PATIENCE_MS);
+    let waiting = |model: &Model| model.clients().waiting_since(wall_ms() - PATIENCE_MS);
     // In the folded panel, it would stand below the queue of another run.
-    let is_elsewhere = |app: &App| !app.is_unfolded(Part::Queue) && app.shown_run() != page_protocol::LIVE;
+    let is_elsewhere = |model: &Model| !model.is_unfolded(Part::Queue) && model.shown_run() != page_protocol::LIVE;
     view! {
-        <p class="under-way" role="status" hidden=flag(move |app| waiting(app) == 0 || is_elsewhere(app))>
-            {text(move |app| format!("{} in progress: no answer yet", waiting(app)))}
-            <button on:click=act(give_up)>"Give up"</button>
+        <p class="under-way" role="status" hidden=flag(move |model| waiting(model) == 0 || is_elsewhere(model))>
+            {text(move |model| format!("{} in progress: no answer yet", waiting(model)))}
+            <button on:click=act(|| send(Command::GiveUp))>"Give up"</button>
         </p>
     }
 }
@@ -230,7 +191,7 @@ fn Completions(line: RwSignal<String>, focus: impl Fn() + Copy + Send + Sync + '
             {move || {
                 let typed = line.get();
                 let found =
-                    if typed.is_empty() { Vec::new() } else { command_line::completions(&typed, &queues(&app())) };
+                    if typed.is_empty() { Vec::new() } else { command_line::completions(&typed, &queues(&model())) };
                 found.into_iter().filter(|found| found.line != typed).take(COMPLETIONS_SHOWN_MAX).map(|found| view! {
                     <button tabindex="-1" title=found.help on:click=act(move || { line.set(found.line.clone()); focus(); })>
                         {found.word}
@@ -245,7 +206,7 @@ fn Completions(line: RwSignal<String>, focus: impl Fn() + Copy + Send + Sync + '
 #[component]
 fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     let list = NodeRef::<Div>::new();
-    let results = app().signals.lines;
+    let results = signals().lines;
     let is_sorted = RwSignal::new(false);
     // A lesson has a cluster of its own, except in a task for the live one.
     let lesson = Memo::new(|_| {
@@ -254,8 +215,8 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
             .with(|view| view.as_ref().filter(|view| !view.is_live).map(|view| view.name.clone()))
     });
     let run = Memo::new(|_| {
-        app().signals.changes.track();
-        Some(app().shown_run()).filter(|run| *run != page_protocol::LIVE)
+        signals().changes.track();
+        Some(model().shown_run()).filter(|run| *run != page_protocol::LIVE)
     });
     let last_of_other_cluster = Memo::new(move |before: Option<&Option<u64>>| {
         // A memo that is only tracked is never computed, and so never changes.
@@ -263,13 +224,13 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
         before.and_then(|_| results.with_untracked(|lines| lines.last().map(|line| line.number)))
     });
     let is_earlier = Memo::new(|_| {
-        app().signals.changes.track();
-        app().shows_past() && app().shown_run() == page_protocol::LIVE
+        signals().changes.track();
+        model().shows_past() && model().shown_run() == page_protocol::LIVE
     });
     let news = StoredValue::new(LatestNews::default());
     let lines = move || {
         let (mut lines, last_of_other_cluster) = (results.get(), last_of_other_cluster.get());
-        match app().signals.unfolded.get().has(Part::Queue) {
+        match signals().unfolded.get().has(Part::Queue) {
             // Here the last result stands below the queue, so it must be about that queue.
             false if is_earlier.get() => {
                 lines.retain(|line| line.outcome.as_ref().is_some_and(|it| !it.ok && it.tries == 0))
@@ -295,10 +256,10 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     });
     // Shows the newest line, unless the person reads an older one.
     let shown = Cell::new((0, false));
-    app().on_frame(move || {
+    frames::on_frame(move || {
         let state = results
             .with_untracked(|results| results.iter().filter(|line| line.outcome.is_some()).count() + 2 * results.len());
-        let state = (state, app().is_unfolded(Part::Queue));
+        let state = (state, model().is_unfolded(Part::Queue));
         if let Some(list) = list.get_untracked().filter(|_| shown.replace(state) != state) {
             // By then, a scroll of this moment has been handled.
             browser::next_frame(move || {
@@ -326,8 +287,8 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
             <li class="empty" hidden=flag(move |_| results.with(|results| !results.is_empty()))>
                 "Each operation gets a line here, with its answer and its time."
             </li>
-            <li class="empty" hidden=flag(|app| app.signals.errors_removed.get() == 0)>
-                {text(|app| format!("{} older errors were removed", app.signals.errors_removed.get()))}
+            <li class="empty" hidden=flag(|_| signals().errors_removed.get() == 0)>
+                {text(|_| format!("{} older errors were removed", signals().errors_removed.get()))}
             </li>
             <For each=lines key=|line| (line.number, line.outcome.is_some()) let:line>
                 <Line line />
@@ -358,7 +319,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
                     leaders.join(", then ")
                 );
             }
-            let explained = explain_creation(&line).filter(|_| !app().is_unfolded(Part::Queue));
+            let explained = explain_creation(&line).filter(|_| !model().is_unfolded(Part::Queue));
             (class, explained.unwrap_or_else(|| outcome.text.clone()), meta)
         }
     };
@@ -371,7 +332,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
 fn explain_creation(line: &ResultLine) -> Option<String> {
     let qid = line.outcome.as_ref()?.value?;
     match command_line::parse(&line.line) {
-        Ok(Operation::Write(Write::CreateQueue { label })) if !queue_box::is_own_label(label) => {
+        Ok(Operation::Write(Write::CreateQueue { label })) if !model().is_own_label(label) => {
             Some(format!("queue {qid} is new, and {label} is its label"))
         }
         _ => None,
@@ -380,8 +341,8 @@ fn explain_creation(line: &ResultLine) -> Option<String> {
 
 /// Returns the queues for completion and examples: those of the leader, or of the node that has applied the most
 /// entries. The queue of the load generator is not for people.
-fn queues(app: &App) -> Vec<(Label, QueueId)> {
-    let live = app.live.borrow();
+fn queues(model: &Model) -> Vec<(Label, QueueId)> {
+    let live = model.live();
     let applied = |node: &&story::cluster::Node| node.status.as_ref().map(|status| status.last_applied);
     let knows_most = live.leader().or_else(|| live.nodes().max_by_key(applied));
     knows_most
@@ -389,7 +350,7 @@ fn queues(app: &App) -> Vec<(Label, QueueId)> {
             node.queues
                 .queues
                 .iter()
-                .filter(|queue| queue.label != crate::control::load::LABEL)
+                .filter(|queue| queue.label != crate::model::load::LABEL)
                 .map(|queue| (queue.label, queue.qid))
                 .collect()
         })
@@ -398,7 +359,7 @@ fn queues(app: &App) -> Vec<(Label, QueueId)> {
 
 /// Returns an example of an operation that works with the existing queues.
 fn example(help: &OperationHelp) -> String {
-    let queues = queues(&app());
+    let queues = queues(&model());
     let Some(&(label, qid)) = queues.last() else {
         return help.example.to_owned();
     };

@@ -9,9 +9,9 @@ use plotters::style::text_anchor::{HPos, Pos, VPos};
 use plotters_canvas::CanvasBackend;
 use web_sys::HtmlCanvasElement;
 
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::load::LoadResult;
+use crate::model::load::LoadResult;
+use crate::shell::browser;
+use crate::shell::signals::signals;
 use crate::state::queue::latencies::{SHOWN_MS, Shares};
 use crate::views::common::canvas;
 use crate::views::common::widgets::text;
@@ -27,11 +27,11 @@ const TICKS: [(f64, &str); 5] = [
 
 /// The chart of the first two of these results.
 #[component]
-pub(crate) fn Latencies(outcomes: RwSignal<Vec<LoadResult>>) -> impl IntoView {
+pub(crate) fn Latencies(outcomes: Memo<Vec<LoadResult>>) -> impl IntoView {
     let canvas = NodeRef::<Canvas>::new();
     // The colours depend on the theme.
     let theme = Memo::new(move |_| {
-        app().signals.version.track();
+        signals().version.track();
         canvas::theme()
     });
     Effect::new(move || {

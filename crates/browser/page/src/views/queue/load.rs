@@ -3,8 +3,10 @@
 use leptos::prelude::*;
 
 use super::latencies::Latencies;
-use crate::control::app::app;
-use crate::control::load::{self, LoadPanel, Mix, Numbers};
+use crate::model::Command;
+use crate::model::load::{self, LoadCommand, Mix, Numbers, Plan};
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::settings::Range;
 use crate::views::common::field;
 use crate::views::common::widgets::{self, act, flag, text};
@@ -12,47 +14,40 @@ use crate::views::common::widgets::{self, act, flag, text};
 /// The whole panel.
 #[component]
 pub(crate) fn Load() -> impl IntoView {
-    let panel = LoadPanel {
-        running: RwSignal::new(false),
-        rate: RwSignal::new(100),
-        batch: RwSignal::new(1),
-        mix: RwSignal::new(Mix::PushesAndPops),
-        numbers: RwSignal::new(Numbers::default()),
-        outcomes: RwSignal::new(Vec::new()),
+    let plan = follow(|load| load.plan);
+    let running = follow(|load| load.is_running());
+    let numbers = follow(|load| load.numbers);
+    let outcomes = follow(|load| load.outcomes.clone());
+    let change = |change: &dyn Fn(&mut Plan)| {
+        let mut plan = model().load().plan;
+        change(&mut plan);
+        send(Command::Load(LoadCommand::SetPlan(plan)));
     };
-    let LoadPanel {
-        running,
-        rate,
-        batch,
-        mix,
-        numbers,
-        outcomes,
-    } = panel;
-    let number = move |range: Range, value: RwSignal<u32>| {
+    let number = move |range: Range, value: fn(&mut Plan) -> &mut u32| {
         field::number(
             range,
-            Box::new(move || f64::from(value.get())),
-            Box::new(move |typed| value.set(typed as u32)),
+            Box::new(move || f64::from(*value(&mut plan.get()))),
+            Box::new(move |typed| change(&|plan| *value(plan) = typed as u32)),
         )
     };
     view! {
         <details class="load" name="queue-lists">
             <summary>"Load" <span class="num">{text(move |_| if running.get() { summary(&numbers.get()) } else { String::new() })}</span></summary>
             <div class="load-row">
-                {number(load::RATE, rate)}
-                {number(load::BATCH, batch)}
+                {number(load::RATE, |plan| &mut plan.rate)}
+                {number(load::BATCH, |plan| &mut plan.batch)}
                 <select aria-label="Mix" on:change=widgets::on(move |event| {
                     let chosen = event_target_value(&event).parse::<usize>().ok().and_then(|position| Mix::ALL.get(position));
-                    mix.set(chosen.map_or(Mix::Pushes, |(mix, _)| *mix));
+                    change(&|plan| plan.mix = chosen.map_or(Mix::Pushes, |(mix, _)| *mix));
                 })>
                     {Mix::ALL.iter().enumerate().map(|(position, (this, name))| view! {
-                        <option value=position selected=*this == mix.get_untracked()>{*name}</option>
+                        <option value=position selected=*this == plan.get_untracked().mix>{*name}</option>
                     }).collect_view()}
                 </select>
-                <button class=text(move |_| if running.get() { "on" } else { "" }.to_owned()) on:click=act(move || load::toggle(panel))>
+                <button class=text(move |_| if running.get() { "on" } else { "" }.to_owned()) on:click=act(|| send(Command::Load(LoadCommand::StartOrStop)))>
                     {text(move |_| if running.get() { "Stop load" } else { "Start load" }.to_owned())}
                 </button>
-                <button title="Repeat the load while every link loses 10 % of its messages" on:click=act(move || load::start_with_loss(panel))>"Again, 10 % loss"</button>
+                <button title="Repeat the load while every link loses 10 % of its messages" on:click=act(|| send(Command::Load(LoadCommand::StartWithLoss)))>"Again, 10 % loss"</button>
             </div>
             <p class="hint">"Each load gets a row of results when it stops."</p>
             <table class="outcomes" hidden=flag(move |_| outcomes.with(Vec::is_empty))>
@@ -70,13 +65,21 @@ pub(crate) fn Load() -> impl IntoView {
     }
 }
 
+/// Returns a value of the load that updates itself.
+fn follow<T: PartialEq + Send + Sync + 'static>(read: fn(&load::Load) -> T) -> Memo<T> {
+    Memo::new(move |_| {
+        signals().changes.track();
+        read(model().load())
+    })
+}
+
 fn summary(numbers: &Numbers) -> String {
     let failed = if numbers.failed > 0 {
         format!(" · {} failed", numbers.failed)
     } else {
         String::new()
     };
-    let loss = match app().signals.settings.with(|settings| settings.loss_percent) {
+    let loss = match signals().settings.with(|settings| settings.loss_percent) {
         0.0 => String::new(),
         percent => format!(" · {percent} % lost"),
     };

@@ -1,35 +1,25 @@
 //! The queue: its items, and the buttons *Push* and *Pop*. They are part of the console.
 
-use std::cell::Cell;
-
-use ftqueue::{LABEL_MAX, Label, Operation, QueueId, Write};
+use ftqueue::QueueId;
 use leptos::prelude::*;
 use node::protocol::QueueSummary;
 use page_protocol::Harm;
-use raft_core::{Duration, Instant, NodeId};
+use raft_core::NodeId;
+use story::Suggestion;
 use story::journal::QueueName;
-use story::{Headline, Suggestion, headline};
 
-use crate::control::app::{Caller, app};
-use crate::control::browser;
-use crate::control::learn::learning::learning;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::learn::learning::learning;
 use crate::state::folds::Part;
-use crate::state::stage::queue_items::{self, ShortCommand, Shown, short_command};
+use crate::state::stage::queue_items::{self, Shown};
 use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
 
-/// The label of the queue that *Push* creates.
-const LABEL: Label = Label(7);
 /// The number of items that are shown.
 const PLACES: usize = 5;
-
-thread_local! {
-    /// How many of its items *Push* has passed.
-    static PUSHES: Cell<usize> = const { Cell::new(0) };
-    /// The lowest label that the buttons have not used. Their last queue may not exist yet.
-    static NEXT_LABEL: Cell<Label> = const { Cell::new(LABEL) };
-}
 
 /// Returns the items of a queue as elements. Each keeps its element while it stays, so only a new one fades in.
 /// `node` has this copy; without one, it is the cluster's.
@@ -74,7 +64,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             let mut items = item_views(screen.queue(), None, PLACES);
             if let Some(Harm::Lost(lost)) = screen.harm() {
                 items.push(item(
-                    "lost".to_owned(),
+                    format!("lost {lost}"),
                     move || view! { <s title="This item is lost">{lost.to_string()}</s> },
                 ));
             }
@@ -93,7 +83,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
     let is_gone = |screen: &Screen| queue_items::are_only_on_disks(screen.cluster);
     let choose = widgets::on(|event: web_sys::Event| {
         if let Ok(qid) = event_target_value(&event).parse() {
-            app().choose_queue(QueueName::Id(QueueId(qid)));
+            send(Command::ChooseQueue(QueueName::Id(QueueId(qid))));
         }
     });
     view! {
@@ -114,7 +104,7 @@ pub(crate) fn open_all_queues() {
 /// Lists the items that a click on their number asks for.
 fn show_all(event: &web_sys::MouseEvent) {
     if event_target::<web_sys::Element>(event).class_list().contains("more") {
-        app().unfold(Part::Queue, true);
+        send(Command::Unfold(Part::Queue));
         open_all_queues();
     }
 }
@@ -127,23 +117,23 @@ fn choice(qid: QueueId) -> Item {
 
 /// Returns the name of the button *Push*, with its next item.
 pub(crate) fn push_label(screen: &Screen) -> String {
-    format!("Push {}", queue_items::offer(PUSHES.get(), screen.queue()).0)
+    format!("Push {}", model().offered_item(screen.queue()))
 }
 
 /// The two buttons.
 #[component]
 pub(crate) fn PushPop() -> impl IntoView {
-    let class = text(|app| {
+    let class = text(|model| {
         let is_free = learning().lesson.read().is_none();
-        let is_next = is_free && app.stage_suggestion() == Some(Suggestion::Push);
+        let is_next = is_free && model.stage_suggestion() == Some(Suggestion::Push);
         if is_next { "quick next" } else { "quick" }.to_owned()
     });
     view! {
-        <button class=class data-do="push" title="Add an item at the end of the queue" on:click=act(push)>
+        <button class=class data-do="push" title="Add an item at the end of the queue" on:click=act(|| send(Command::Push))>
             {Source::Page.text(push_label)}
         </button>
         <button class="quick" data-do="pop" title="Take the oldest item out of the queue"
-            disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(pop)>"Pop"</button>
+            disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(|| send(Command::Pop))>"Pop"</button>
     }
 }
 
@@ -152,132 +142,15 @@ pub(crate) fn PushPop() -> impl IntoView {
 pub(crate) fn MoreOperations() -> impl IntoView {
     view! {
         // Safari gives a button no focus, so it would disappear before the click.
-        <div class="more-operations" data-early=flag(|app| !app.has_person_acted())
+        <div class="more-operations" data-early=flag(|model| !model.has_person_acted())
             on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default())>
             <button data-do="size" title="Ask how many items the queue has"
-                disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(ask_size)>"Size"</button>
-            <button data-do="new-queue" title="Create an empty queue, and show it" on:click=act(create_queue)>"New queue"</button>
+                disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(|| send(Command::AskSize))>"Size"</button>
+            <button data-do="new-queue" title="Create an empty queue, and show it" on:click=act(|| send(Command::NewQueue))>"New queue"</button>
         </div>
-    }
-}
-
-fn ask_size() {
-    run(ShortCommand::Use("qsize"));
-}
-
-/// Creates a queue with a label that no other has.
-fn create_queue() {
-    let app = app();
-    app.leave_replay();
-    let taken: Vec<Label> = queue_items::queues(&app.shown())
-        .iter()
-        .map(|queue| queue.label)
-        .collect();
-    let unused = (NEXT_LABEL.get().0..=LABEL_MAX)
-        .map(Label)
-        .find(|label| !taken.contains(label));
-    let label = unused.unwrap_or(LABEL);
-    use_up(label);
-    app.enter(&format!("create_queue {label}"), Caller::Button(None), |_| {});
-}
-
-fn use_up(label: Label) {
-    NEXT_LABEL.set(Label(NEXT_LABEL.get().0.max(label.0 + 1)));
-}
-
-/// Reports whether a button has chosen this label.
-pub(crate) fn is_own_label(label: Label) -> bool {
-    (LABEL.0..NEXT_LABEL.get().0).contains(&label.0)
-}
-
-/// Runs a line that a person has typed. It may leave out the id of the shown queue.
-pub(crate) fn enter(line: &str) {
-    let app = app();
-    match short_command(line) {
-        Some(command) => run(command),
-        // The error then says what an item is, and not that "1e155" is no operation.
-        None if queue_items::is_meant_as_item(line) => app.enter(
-            &format!("push {} {line}", Source::Page.peek(shown_qid).unwrap_or(QueueId(1))),
-            Caller::Person,
-            |_| {},
-        ),
-        None => app.enter(line, Caller::Person, |_| {}),
     }
 }
 
 fn shown_qid(screen: &Screen) -> Option<QueueId> {
     screen.queue().map(|queue| queue.qid)
-}
-
-/// Pushes the next item.
-pub(crate) fn push() {
-    let (item, passed) = Source::Page.peek(|screen| queue_items::offer(PUSHES.get(), screen.queue()));
-    PUSHES.set(passed);
-    run(ShortCommand::Push(item));
-}
-
-/// Sends a command to the queue that is being created, or else to the shown one. A push creates a queue if there is none.
-fn run(command: ShortCommand) {
-    let app = app();
-    app.leave_replay();
-    app.touch();
-    let shown = Source::Page.peek(shown_qid);
-    let mut coming = queue_items::coming_queue(
-        &app.shown(),
-        app.your_queue(),
-        app.your_node(),
-        &app.shown_journal().open_calls(app.shown_at()),
-    );
-    if let (None, None, ShortCommand::Push(_)) = (coming, shown, command) {
-        use_up(LABEL);
-        coming = Some(LABEL);
-    }
-    // Until the queue exists, the console shows its likely id.
-    let next = QueueId(story::diagnosis::queue_source(&app.shown()).map_or(0, |node| node.queues.count) + 1);
-    let qid = shown.filter(|_| coming.is_none()).unwrap_or(next);
-    app.enter(&command.line(qid), Caller::Button(coming), |_| {});
-}
-
-/// Calls `then` as soon as a push needs only one entry: the queue exists, and the client has a session. Both take a majority.
-pub(crate) fn prepare_push(then: fn()) {
-    let app = app();
-    let label = Source::Page.peek(|screen| screen.queue().map(|queue| queue.label));
-    let is_ready = label.is_some() && app.clients.borrow().has_session();
-    let can_commit = matches!(headline(&app.shown()), Headline::Leads { .. }) && !app.is_time_stopped();
-    // Server processes cannot wait for a push after a cut, and their queues are not the page's to create.
-    if is_ready || !can_commit || app.shows_past() || browser::processes().is_some() {
-        return then();
-    }
-    // For a label that exists, this only opens the session.
-    let create = Operation::Write(Write::CreateQueue {
-        label: label.unwrap_or(LABEL),
-    });
-    app.submit(create, move |_| {
-        when_commit_is_known(self::app().now(), then);
-    });
-}
-
-/// Calls `then` when the leader has told its followers of its last commit, or has had time for two heartbeats since `answered`.
-/// Else that news would be in flight beside the next sentence.
-fn when_commit_is_known(answered: Instant, then: fn()) {
-    let app = app();
-    let heartbeat = Duration::from_millis(app.signals.settings.get_untracked().heartbeat_ms);
-    let is_known = {
-        let cluster = app.shown();
-        let mut working = cluster.members_only().filter(|node| node.is_up() && !node.paused);
-        // The answer can come before the leader's report of the commit.
-        let last = cluster.leader().map(|leader| leader.last_index());
-        working.all(|node| Some(node.last_committed()) == last)
-    };
-    if is_known || app.is_time_stopped() || app.shows_past() || app.now() > answered + heartbeat + heartbeat {
-        then();
-    } else {
-        app.touch();
-        browser::next_frame(move || when_commit_is_known(answered, then));
-    }
-}
-
-/// Takes the oldest item.
-pub(crate) fn pop() {
-    run(ShortCommand::Use("pop"));
 }

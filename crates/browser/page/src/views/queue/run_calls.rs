@@ -3,7 +3,8 @@
 use leptos::prelude::*;
 use page_protocol::Request;
 
-use crate::control::app::app;
+use crate::shell::host::model;
+use crate::shell::signals::signals;
 use crate::state::why;
 use crate::views::common::widgets::{clock, item, list, request};
 
@@ -11,9 +12,9 @@ use crate::views::common::widgets::{clock, item, list, request};
 #[component]
 pub(crate) fn RunCalls() -> impl IntoView {
     let calls = list(Box::new(|| {
-        let app = app();
-        app.signals.version.track();
-        let calls = app.shown().moment.as_ref().map(|moment| moment.calls.clone());
+        let model = model();
+        signals().version.track();
+        let calls = model.shown().moment.as_ref().map(|moment| moment.calls.clone());
         let items = calls.into_iter().flatten().enumerate().map(|(position, (text, answered))| {
             item(format!("{position} {text} {answered:?}"), move || view! {
                 <button class="run-call" data-why=why::of_call(answered) disabled=answered.is_none() title="Show the instant of the answer" on:click=request(move || Request::LookAt(answered))>

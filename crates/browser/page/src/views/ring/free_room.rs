@@ -5,8 +5,8 @@ use std::rc::Rc;
 use leptos::prelude::*;
 use wasm_bindgen::JsCast;
 
-use crate::control::app::app;
-use crate::control::browser;
+use crate::shell::browser;
+use crate::shell::frames;
 use crate::views::common::screen::Source;
 
 /// A place from the top left corner of the stage, or half of a size.
@@ -158,7 +158,7 @@ pub(crate) fn keep_arranged(source: Source, is_needed: Signal<bool>, arrange: Rc
             let arrange = Rc::clone(&arrange);
             browser::after(0, move || {
                 if arrange() == Some(true) {
-                    app().redraw();
+                    frames::redraw();
                 }
             });
         }

@@ -8,10 +8,11 @@ use leptos::prelude::*;
 use web_sys::{HtmlElement, PointerEvent};
 
 use super::geometry::{ASPECT, centre_of};
-use super::links::set_cuts;
-use crate::control::app::app;
-use crate::control::browser;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
 use crate::state::ring::lasso::{Point, is_around};
+use crate::state::stage::halves;
 use crate::views::ring;
 
 /// The area in which a line can begin: the ring and the space around it.
@@ -127,22 +128,23 @@ fn finish_line(event: &PointerEvent) {
         return;
     };
     HAS_DRAWN.set(true);
-    let app = app();
-    let members = app.shown().members();
+    let model = model();
+    let members = model.shown().members();
     let around: Vec<bool> = members
         .iter()
         .map(|id| is_around(&stroke.line, centre_of(*id, members.len())))
         .collect();
     let crosses = |one: usize, other: usize| around[one] != around[other];
     let are_cut = {
-        let cluster = app.shown();
+        let cluster = model.shown();
         let mut crossed = (0..members.len()).flat_map(|one| (0..one).map(move |other| (one, other)));
         crossed.all(|(one, other)| {
             let is_cut = |from: usize, to: usize| cluster.is_cut(members[from], members[to]);
             !crosses(one, other) || is_cut(one, other) && is_cut(other, one)
         })
     };
-    set_cuts(&app, |one, other| crosses(one, other).then_some(!are_cut));
+    let wanted = |one, other| crosses(one, other).then_some(!are_cut);
+    send(Command::ChangeLinks(halves::changes(model.shown(), &wanted)));
 }
 
 fn point_of(stage: &HtmlElement, event: &PointerEvent) -> Point {

@@ -10,9 +10,10 @@ use raft_core::{Feature, NodeId, Standing};
 use trace::UserAction;
 
 use super::geometry::{ASPECT, centre_of, node_radius};
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::learn::learning::learning;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::{model, report, send};
+use crate::shell::learn::learning::learning;
 use crate::views::common::dialog::{close, open};
 use crate::views::common::widgets::{act, flag, text};
 
@@ -37,12 +38,12 @@ fn challenge_refuses(kinds: &[ActionKind]) -> bool {
 
 /// Gives a node a goal. If the members of the shown run are fixed, offers to switch changes on first, where that is possible.
 pub(crate) fn change(id: NodeId, goal: Standing) {
-    let app = app();
+    let model = model();
     // The page cannot switch anything on in server processes. Their leader refuses by itself.
-    let cannot_switch = (browser::processes().is_some() && !app.shows_past())
+    let cannot_switch = (browser::processes().is_some() && !model.shows_past())
         || untrack(|| challenge_refuses(&[ActionKind::Members, ActionKind::Extensions]));
-    if app.options().features.change_members || cannot_switch {
-        return app.set_standing(id, goal);
+    if model.options().features.change_members || cannot_switch {
+        return send(Command::SetStanding(id, goal));
     }
     ASKED.set(Some((id, goal)));
     open(DIALOG);
@@ -50,7 +51,7 @@ pub(crate) fn change(id: NodeId, goal: Standing) {
 
 /// Adds a new node with this goal.
 pub(crate) fn add(goal: Standing) {
-    app().report(app().next_node().map(|id| change(id, goal)));
+    report(model().next_node().map(|id| change(id, goal)));
 }
 
 /// The buttons that add a node.
@@ -69,8 +70,8 @@ pub(crate) fn AddButtons() -> impl IntoView {
 #[component]
 pub(crate) fn CancelChange() -> impl IntoView {
     view! {
-        <button data-do="cancel-change" aria-label="Cancel the change" hidden=flag(|app| !app.can_cancel_change())
-            on:click=act(|| app().cancel_change())>"Cancel"</button>
+        <button data-do="cancel-change" aria-label="Cancel the change" hidden=flag(|model| !model.can_cancel_change())
+            on:click=act(|| send(Command::CancelChange))>"Cancel"</button>
     }
 }
 
@@ -79,12 +80,12 @@ pub(crate) fn CancelChange() -> impl IntoView {
 pub(crate) fn FixedMembersDialog() -> impl IntoView {
     let switch_on = act(|| {
         close(DIALOG);
-        let app = app();
-        app.act(UserAction::SetFeatures(
-            app.options().features.with(Feature::ChangeMembers, true),
+        let model = model();
+        send(UserAction::SetFeatures(
+            model.options().features.with(Feature::ChangeMembers, true),
         ));
         if let Some((id, goal)) = ASKED.take() {
-            app.set_standing(id, goal);
+            send(Command::SetStanding(id, goal));
         }
     });
     view! {
@@ -103,8 +104,8 @@ pub(crate) fn FixedMembersDialog() -> impl IntoView {
 #[component]
 pub(crate) fn Memberships() -> impl IntoView {
     let around = |is_new: bool, margin: f64| {
-        text(move |app| {
-            let cluster = app.shown();
+        text(move |model| {
+            let cluster = model.shown();
             let (configuration, count) = (cluster.configuration(), cluster.nodes().count());
             let voters = configuration.members.iter().filter(|member| {
                 let belongs = if is_new {

@@ -3,8 +3,9 @@
 use web_sys::MouseEvent;
 
 use super::{lasso, messages};
-use crate::control::app::app;
-use crate::control::browser;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
 use crate::state::inside::selection::Selection;
 use crate::views::{asking, ring};
 
@@ -32,7 +33,6 @@ fn grab(event: &MouseEvent) -> bool {
     if event.detail() == 0 || ring::is_within(event, ".node, .node-more, .you") {
         return false;
     }
-    let app = app();
     let Some(stage) = browser::find(".ring-stage") else {
         return false;
     };
@@ -46,12 +46,15 @@ fn grab(event: &MouseEvent) -> bool {
     let Some(flight) = messages::message_at(point, reach / around.width()) else {
         return false;
     };
-    if flight.is_held() && !app.shows_past() {
-        app.set_stopped(true);
+    if flight.is_held() && !model().shows_past() {
+        send(Command::SetStopped(true));
     }
     // At full speed, the click is meant for what lies below the message.
-    if !app.shows_past() && !app.hold_time() {
-        return false;
+    if !model().shows_past() {
+        if !model().can_aim_at_messages() {
+            return false;
+        }
+        send(Command::SetStopped(true));
     }
     asking::open_card(Selection::Message((&flight).into()));
     true

@@ -14,9 +14,10 @@ use super::free_room::Room;
 use super::geometry::{ASPECT, centre_of, node_radius};
 use super::picture::{DRAWN, Picture};
 use super::wall_geometry::{Group, walled_groups};
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::language::translated;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::model;
+use crate::shell::language::translated;
 use crate::views::common::canvas::{self, Palette};
 
 /// The most messages that are drawn at once.
@@ -103,13 +104,13 @@ pub(crate) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
     if let Some(flight) = PILLS.with_borrow(|pills| Some(pills.iter().find(is_hit)?.0)) {
         return Some(flight);
     }
-    let app = app();
-    let cluster = app.shown();
+    let model = model();
+    let cluster = model.shown();
     let (now, ways) = (DRAWN.get(), Ways::new(&cluster));
     let flying = cluster
         .flights
         .between(now, now)
-        .filter(|flight| flight.arrives && flight.ends > now && (!app.is_calm() || flight.is_held()));
+        .filter(|flight| flight.arrives && flight.ends > now && (!model.is_calm() || flight.is_held()));
     let away = |flight: &Flight| {
         let (at_x, at_y) = ways.along(flight, ways.progress(flight, now).0);
         Math::hypot(at_x - x, at_y - y)
@@ -281,11 +282,11 @@ impl Sheet<'_> {
         };
         let mut room = Room::around(&ring, TAKEN);
         // The words at the nodes change only after this frame, and when time stands, no other follows.
-        if app().shows_past() || app().is_time_stopped() {
+        if model().shows_past() || model().is_time_stopped() {
             let measured = room.clone();
             browser::after(0, move || {
                 if Room::around(&ring, TAKEN) != measured {
-                    app().redraw();
+                    frames::redraw();
                 }
             });
         }

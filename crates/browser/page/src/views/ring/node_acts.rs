@@ -8,27 +8,28 @@ use story::cluster::Node;
 use trace::UserAction;
 
 use super::members;
-use crate::control::app::{App, app};
-use crate::control::learn::learning::learning;
+use crate::model::{Command, Model};
+use crate::shell::host::{model, send};
+use crate::shell::learn::learning::learning;
 use crate::views::rules;
 use crate::views::settings::delete_dialogs;
 
 /// An action on a node.
 pub(crate) struct NodeAct {
     /// Returns its name, which depends on the state of the node.
-    pub(crate) label: fn(&App, NodeId) -> &'static str,
+    pub(crate) label: fn(&Model, NodeId) -> &'static str,
     /// Carries it out.
     pub(crate) does: fn(NodeId),
     /// Reports whether the state of the node allows it.
-    is_possible: fn(&App, &Node) -> bool,
+    is_possible: fn(&Model, &Node) -> bool,
     /// Reports whether a challenge with these kinds of actions allows it.
     is_allowed: fn(&Node, &[ActionKind]) -> bool,
 }
 
 /// Crashes or restarts the node.
 pub(crate) const CRASH: NodeAct = NodeAct {
-    label: |app, id| if runs(app, id) { "Crash" } else { "Restart" },
-    does: |id| app().toggle(id),
+    label: |model, id| if runs(model, id) { "Crash" } else { "Restart" },
+    does: |id| send(Command::CrashOrStart(id)),
     is_possible: |_, node| node.runs() || node.is_member(),
     is_allowed: |node, allowed| {
         allowed.contains(&if node.runs() {
@@ -40,33 +41,33 @@ pub(crate) const CRASH: NodeAct = NodeAct {
 };
 /// Pauses or resumes the node.
 pub(crate) const PAUSE: NodeAct = NodeAct {
-    label: |app, id| if is_paused(app, id) { "Resume" } else { "Pause" },
-    does: |id| app().toggle_paused(id),
+    label: |model, id| if is_paused(model, id) { "Resume" } else { "Pause" },
+    does: |id| send(Command::PauseOrResume(id)),
     is_possible: |_, node| node.runs(),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Pause),
 };
 /// Cuts or repairs all its links.
 pub(crate) const ISOLATE: NodeAct = NodeAct {
-    label: |app, id| {
-        if app.shown().is_isolated(id) {
+    label: |model, id| {
+        if model.shown().is_isolated(id) {
             "Repair its links"
         } else {
             "Isolate"
         }
     },
-    does: |id| app().toggle_isolated(id),
+    does: |id| send(Command::IsolateOrRejoin(id)),
     is_possible: |_, _| true,
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Links),
 };
 const MAKE_LEADER: NodeAct = NodeAct {
     label: |_, _| "Make leader",
-    does: |id| app().act(UserAction::Admin(AdminRequest::TransferLeadership(Some(id)))),
+    does: |id| send(UserAction::Admin(AdminRequest::TransferLeadership(Some(id)))),
     is_possible: |_, node| node.standing == Standing::Voter && node.role().is_some_and(|role| role != Role::Leader),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Transfer),
 };
 const MAKE_LEARNER: NodeAct = NodeAct {
-    label: |app, id| {
-        if stays_learner(app, id) {
+    label: |model, id| {
+        if stays_learner(model, id) {
             "Make voter"
         } else {
             "Make learner"
@@ -75,7 +76,7 @@ const MAKE_LEARNER: NodeAct = NodeAct {
     does: |id| {
         members::change(
             id,
-            if stays_learner(&app(), id) {
+            if stays_learner(&model(), id) {
                 Standing::Voter
             } else {
                 Standing::Learner
@@ -86,11 +87,11 @@ const MAKE_LEARNER: NodeAct = NodeAct {
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
 };
 const REMOVE: NodeAct = NodeAct {
-    label: |app, id| if is_removed(app, id) { "Add again" } else { "Remove" },
+    label: |model, id| if is_removed(model, id) { "Add again" } else { "Remove" },
     does: |id| {
         members::change(
             id,
-            if is_removed(&app(), id) {
+            if is_removed(&model(), id) {
                 Standing::Voter
             } else {
                 Standing::Outside
@@ -101,47 +102,47 @@ const REMOVE: NodeAct = NodeAct {
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
 };
 const MAKE_DEAF: NodeAct = NodeAct {
-    label: |app, id| {
-        if app.shown().is_deaf(id) {
+    label: |model, id| {
+        if model.shown().is_deaf(id) {
             "Let it hear again"
         } else {
             "Make deaf"
         }
     },
-    does: |id| app().toggle_deaf(id),
-    is_possible: |app, node| app.shown().nodes().count() > 1 && !app.shown().is_isolated(node.id),
+    does: |id| send(Command::DeafenOrHeal(id)),
+    is_possible: |model, node| model.shown().nodes().count() > 1 && !model.shown().is_isolated(node.id),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Links),
 };
 const WIPE: NodeAct = NodeAct {
     label: |_, _| "Wipe disk…",
     does: delete_dialogs::ask_to_wipe,
     // Server processes have no files in the browser. In the past and in branches, every node is simulated.
-    is_possible: |app, _| app.shows_past() || !app.live.borrow().are_processes(),
+    is_possible: |model, _| model.shows_past() || !model.live().are_processes(),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Wipe),
 };
 const DOWNLOAD_STATE: NodeAct = NodeAct {
     label: |_, _| "Download state",
-    does: |id| app().download_state(id),
+    does: |id| send(Command::SaveState(id)),
     is_possible: |_, node| node.runs(),
     is_allowed: |_, _| true,
 };
 const DOWNLOAD_ACTIVITY: NodeAct = NodeAct {
     label: |_, _| "Download activity log",
-    does: |id| app().download_activity(id),
+    does: |id| send(Command::SaveActivity(id)),
     is_possible: |_, _| true,
     is_allowed: |_, _| true,
 };
 const FIRE_TIMER: NodeAct = NodeAct {
     label: |_, _| "Fire its timer",
-    does: |id| app().act(UserAction::FireTimer(id)),
+    does: |id| send(UserAction::FireTimer(id)),
     is_possible: |_, node| node.is_up(),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers),
 };
 /// Lets all voters but the leader stand at once, whichever node it is asked of.
 const SPLIT_VOTE: NodeAct = NodeAct {
     label: |_, _| "Split the vote",
-    does: |_| app().split_vote(),
-    is_possible: |app, _| app.can_split_vote(),
+    does: |_| send(Command::SplitVote),
+    is_possible: |model, _| model.can_split_vote(),
     is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers) && allowed.contains(&ActionKind::Extensions),
 };
 const ADD_NODE: NodeAct = NodeAct {
@@ -173,39 +174,40 @@ pub(crate) const FURTHER: &[NodeAct] = &[
 
 impl NodeAct {
     /// Reports whether the action is possible for the node as it is now, and allowed in the shown challenge.
-    pub(crate) fn can_be_done(&self, app: &App, id: NodeId) -> bool {
+    pub(crate) fn can_be_done(&self, model: &Model, id: NodeId) -> bool {
         let allowed = learning().lesson.with(|view| {
             let task = view.as_ref().filter(|view| !view.is_elsewhere)?.task.as_ref()?;
             Some(task.score.as_ref()?.allowed.clone())
         });
         let is_allowed = |node: &Node| allowed.is_none_or(|allowed| (self.is_allowed)(node, &allowed));
-        app.shown()
+        model
+            .shown()
             .node(id)
-            .is_some_and(|node| (self.is_possible)(app, node) && is_allowed(node))
+            .is_some_and(|node| (self.is_possible)(model, node) && is_allowed(node))
     }
 }
 
 /// Handles a press on a node: crashes it, starts it, or adds it again if it was removed.
 pub(crate) fn press(id: NodeId) {
-    if is_removed(&app(), id) {
+    if is_removed(&model(), id) {
         members::change(id, Standing::Voter);
     } else {
-        app().toggle(id);
+        send(Command::CrashOrStart(id));
     }
 }
 
-fn runs(app: &App, id: NodeId) -> bool {
-    app.shown().node(id).is_some_and(Node::runs)
+fn runs(model: &Model, id: NodeId) -> bool {
+    model.shown().node(id).is_some_and(Node::runs)
 }
 
-fn is_paused(app: &App, id: NodeId) -> bool {
-    app.shown().node(id).is_some_and(|node| node.paused)
+fn is_paused(model: &Model, id: NodeId) -> bool {
+    model.shown().node(id).is_some_and(|node| node.paused)
 }
 
-fn is_removed(app: &App, id: NodeId) -> bool {
-    app.shown().node(id).is_some_and(Node::is_removed)
+fn is_removed(model: &Model, id: NodeId) -> bool {
+    model.shown().node(id).is_some_and(Node::is_removed)
 }
 
-fn stays_learner(app: &App, id: NodeId) -> bool {
-    app.shown().configuration().goal(id) == Standing::Learner
+fn stays_learner(model: &Model, id: NodeId) -> bool {
+    model.shown().configuration().goal(id) == Standing::Learner
 }

@@ -2,8 +2,11 @@
 
 use leptos::prelude::*;
 
-use crate::control::app::{app, link};
-use crate::control::browser;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::model;
+use crate::shell::sharing::link;
+use crate::shell::signals::signals;
 use crate::views::common::widgets::flag;
 
 /// The cover, with its note.
@@ -12,16 +15,16 @@ pub(crate) fn RingNotes() -> impl IntoView {
     // Until the run of the address is open, `style.css` hides this tab's own cluster.
     let awaits_link = Memo::new(|before: Option<&bool>| {
         before.copied().unwrap_or_else(|| link().is_some()) && {
-            let app = app();
-            app.signals.version.track();
-            let panel = app.panel.borrow();
-            app.may_ask_recorder().is_ok() && (panel.runs.is_empty() || panel.opening.is_some())
+            let model = model();
+            signals().version.track();
+            let panel = model.panel();
+            model.may_ask_recorder().is_ok() && (panel.runs.is_empty() || panel.opening.is_some())
         }
     });
     Effect::new(move || {
         if let Some(root) = browser::document().document_element().filter(|_| !awaits_link.get()) {
             let _ = root.remove_attribute("data-link");
-            untrack(|| app().touch());
+            untrack(|| frames::touch());
         }
     });
     view! {

@@ -13,8 +13,9 @@ use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 use super::geometry::{DRAWN_MAX, centre_of, node_radius};
 use super::messages;
 use super::picture::{self, Picture};
-use crate::control::app::app;
-use crate::control::browser;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::model;
 use crate::state::ring::captions::{time_left, timer_scale};
 use crate::views::common::canvas::{self, Palette};
 
@@ -22,7 +23,7 @@ use crate::views::common::canvas::{self, Palette};
 pub(crate) fn show() {
     if let Some(canvas) = browser::find(".ring-stage canvas") {
         let canvas = canvas.unchecked_into();
-        app().on_frame(move || picture::of_page(&app(), |picture| paint(&canvas, picture)));
+        frames::on_frame(move || picture::of_page(&model(), |picture| paint(&canvas, picture)));
     }
 }
 

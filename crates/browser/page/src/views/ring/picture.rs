@@ -7,7 +7,8 @@ use raft_core::{Duration, Instant};
 use story::cluster::Cluster;
 use story::flights::Flight;
 
-use crate::control::app::App;
+use crate::model::Model;
+use crate::shell::signals::signals;
 
 /// Messages are drawn this much later than they fly, in wall milliseconds, because the reports of their senders need
 /// time to arrive.
@@ -36,19 +37,22 @@ pub(crate) struct Picture<'a> {
 }
 
 /// Calls `paint` with the picture of the page's next frame.
-pub(super) fn of_page(app: &App, paint: impl FnOnce(&Picture)) {
+pub(super) fn of_page(model: &Model, paint: impl FnOnce(&Picture)) {
     // In slow motion, the reports come early enough.
-    let is_late = !(app.is_time_stopped() || app.shows_past() || app.slowed().is_some());
-    let (now, lag_us) = (app.shown_at(), if is_late { LAG_MS * app.rate() * 1000.0 } else { 0.0 });
+    let is_late = !(model.is_time_stopped() || model.shows_past() || model.slowed().is_some());
+    let (now, lag_us) = (
+        model.shown_at(),
+        if is_late { LAG_MS * model.rate() * 1000.0 } else { 0.0 },
+    );
     let drawn = Instant(now.0.saturating_sub(lag_us as u64));
     DRAWN.set(drawn);
     paint(&Picture {
-        cluster: &app.shown(),
+        cluster: model.shown(),
         now,
         flying: drawn,
-        is_calm: app.is_calm(),
-        timeout_max: Duration::from_millis(app.signals.settings.with_untracked(|settings| settings.election_ms.1)),
-        read_since: app.read_since(),
-        lit: app.lit_message.borrow().as_ref(),
+        is_calm: model.is_calm(),
+        timeout_max: Duration::from_millis(signals().settings.with_untracked(|settings| settings.election_ms.1)),
+        read_since: model.read_since(),
+        lit: model.lit_message(),
     });
 }

@@ -4,7 +4,7 @@ use leptos::prelude::*;
 use page_protocol::{BrokenRun, Possibility, SearchBounds, Way};
 use raft_core::Rule;
 
-use crate::control::what_if::broken_runs::{self, broken_runs};
+use crate::shell::what_if::broken_runs::{self, broken_runs};
 use crate::state::rules::exhaustive::{effort, grouped, how_found, kind_of_run, name_of_run, named_bounds};
 use crate::views::common::widgets::{self, Flag, Text, act, item};
 

@@ -5,8 +5,10 @@ use page_protocol::{Lighting, LineUse, PaperRequest, Request};
 use web_sys::{KeyboardEvent, MouseEvent};
 
 use super::paper_code::code_of;
-use crate::control::app::{App, app};
-use crate::control::browser::{self, site_files};
+use crate::model::Model;
+use crate::shell::browser::{self, site_files};
+use crate::shell::host::send;
+use crate::shell::signals::signals;
 use crate::state::inside::selection::SideTab;
 use crate::state::panel::Panel;
 use crate::state::rules::paper::{self, Group, Line};
@@ -20,9 +22,9 @@ type Chosen = RwSignal<Option<Line>>;
 pub(crate) fn Paper() -> impl IntoView {
     let groups = RwSignal::new(Err::<Vec<Group>, String>("Loading the rules…".to_owned()));
     Effect::new(move |was_open: Option<bool>| {
-        let is_open = app().signals.side_tab.get() == SideTab::Paper;
+        let is_open = signals().side_tab.get() == SideTab::Paper;
         if is_open != was_open.unwrap_or_default() {
-            app().request(Request::Paper(PaperRequest::Open(is_open)));
+            send(Request::Paper(PaperRequest::Open(is_open)));
         }
         if is_open && groups.with_untracked(Result::is_err) {
             browser::spawn(async move {
@@ -64,15 +66,15 @@ fn light(panel: &Panel, lines: &[Line]) -> String {
 
 fn visit(chosen: Chosen, later: bool) {
     if let Some(Line { name: line, .. }) = chosen.get_untracked() {
-        app().request(Request::Paper(PaperRequest::Visit { line, later }));
+        send(Request::Paper(PaperRequest::Visit { line, later }));
     }
 }
 
-fn headline(app: &App) -> String {
-    if app.may_ask_recorder().is_err() {
+fn headline(model: &Model) -> String {
+    if model.may_ask_recorder().is_err() {
         return "Nothing is recorded, so no line lights up".to_owned();
     }
-    let panel = app.panel.borrow();
+    let panel = model.panel();
     panel
         .paper
         .as_ref()

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use crate::control::browser::{self, site_files};
+use crate::shell::browser::{self, site_files};
 use crate::state::rules::excerpt::{CodeLine, Excerpt};
 use crate::state::rules::paper::Line;
 use crate::views::common::dialog;

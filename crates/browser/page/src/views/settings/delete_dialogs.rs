@@ -6,7 +6,10 @@ use leptos::prelude::*;
 use raft_core::NodeId;
 use trace::UserAction;
 
-use crate::control::app::{app, delete_doomed};
+use crate::model::Command;
+use crate::shell::host::send;
+use crate::shell::storage_watch::delete_doomed;
+use crate::shell::{frames, storage_watch};
 use crate::views::common::dialog::{DELETE, START_OVER, WIPE, close, open};
 use crate::views::common::widgets::{act, flag, text};
 
@@ -18,13 +21,13 @@ thread_local! {
 /// Asks whether to wipe a node's disk.
 pub(crate) fn ask_to_wipe(id: NodeId) {
     WIPING.set(id);
-    app().touch();
+    frames::touch();
     open(WIPE);
 }
 
 /// Asks whether to delete the unused clusters.
 pub(crate) fn ask_to_delete() {
-    app().storage.prepare_question();
+    storage_watch::watch().prepare_question();
     open(DELETE);
 }
 
@@ -44,13 +47,13 @@ fn WipeDialog() -> impl IntoView {
         <dialog id="wipe-dialog" aria-labelledby="wipe-title">
             <h2 id="wipe-title">{text(|_| format!("Wipe the disk of {}?", WIPING.get()))}</h2>
             <p>"The node is crashed and its log is deleted: its term, its vote, and every entry that it has acknowledged."</p>
-            <p hidden=flag(|app| !app.options().features.rejoin_as_learner)>"The node comes back as a learner, and votes again when it has caught up. If the voters with data are no majority, the cluster waits until you recover it. To see why this matters, switch off “rejoin as a learner” in Settings."</p>
-            <p hidden=flag(|app| app.options().features.rejoin_as_learner)><strong>"This breaks the stable storage that Raft relies on."</strong>
+            <p hidden=flag(|model| !model.options().features.rejoin_as_learner)>"The node comes back as a learner, and votes again when it has caught up. If the voters with data are no majority, the cluster waits until you recover it. To see why this matters, switch off “rejoin as a learner” in Settings."</p>
+            <p hidden=flag(|model| model.options().features.rejoin_as_learner)><strong>"This breaks the stable storage that Raft relies on."</strong>
                 " A node that has forgotten its vote can vote twice in one term, and committed entries can be \
                 lost. An ordinary crash never does this. A real cluster would remove such a node and add it again as a new member."</p>
             <div class="dialog-buttons">
                 <button autofocus on:click=act(|| close(WIPE))>"Cancel"</button>
-                <button class="danger" on:click=act(|| { close(WIPE); app().act(UserAction::Wipe(WIPING.get())); })>"Wipe disk"</button>
+                <button class="danger" on:click=act(|| { close(WIPE); send(UserAction::Wipe(WIPING.get())); })>"Wipe disk"</button>
             </div>
         </dialog>
     }
@@ -60,8 +63,8 @@ fn WipeDialog() -> impl IntoView {
 fn DeleteDialog() -> impl IntoView {
     view! {
         <dialog id="delete-dialog" aria-labelledby="delete-title">
-            <h2 id="delete-title">{text(|app| app.storage.question.get())}</h2>
-            <p>{text(|app| format!("This deletes all data of {}. It cannot be undone.", app.storage.doomed.get().join(", ")))}</p>
+            <h2 id="delete-title">{text(|_| storage_watch::watch().question.get())}</h2>
+            <p>{text(|_| format!("This deletes all data of {}. It cannot be undone.", storage_watch::watch().doomed.get().join(", ")))}</p>
             <div class="dialog-buttons">
                 <button autofocus on:click=act(|| close(DELETE))>"Cancel"</button>
                 <button class="danger" on:click=act(|| { close(DELETE); delete_doomed(); })>"Delete"</button>
@@ -78,7 +81,7 @@ fn StartOverDialog() -> impl IntoView {
             <p>"This deletes the logs and queues of all nodes, and the saved branches. It cannot be undone."</p>
             <div class="dialog-buttons">
                 <button autofocus on:click=act(|| close(START_OVER))>"Cancel"</button>
-                <button class="danger" on:click=act(|| { close(START_OVER); app().start_over(); })>"Start over"</button>
+                <button class="danger" on:click=act(|| { close(START_OVER); send(Command::StartOver); })>"Start over"</button>
             </div>
         </dialog>
     }

@@ -5,8 +5,10 @@ use raft_core::{Feature, Features, NodeId, PRIORITY_MAX};
 use trace::UserAction;
 use trace::rules::feature_title;
 
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::model::{Command, Model};
+use crate::shell::browser;
+use crate::shell::host::{model, send, settings_with};
+use crate::shell::signals::signals;
 use crate::state::settings::Range;
 use crate::views::common::field;
 use crate::views::common::widgets::{self, flag, text};
@@ -22,11 +24,11 @@ const PRIORITY: Range = Range {
 /// All switches and fields.
 #[component]
 pub(crate) fn ExtensionSettings() -> impl IntoView {
-    let count = app().signals.shown_members;
-    let scope = |app: &App| {
-        if app.shows_past() {
+    let count = signals().shown_members;
+    let scope = |model: &Model| {
+        if model.shows_past() {
             "These are the settings of the shown instant. A change starts a branch."
-        } else if are_fixed(app) {
+        } else if are_fixed(model) {
             "Server processes take these settings from cluster.toml."
         } else {
             "Raft is correct without them. A change applies to all nodes at once."
@@ -34,7 +36,7 @@ pub(crate) fn ExtensionSettings() -> impl IntoView {
     };
     view! {
         <h3>"Extensions"</h3>
-        <p class="hint">{text(move |app| scope(app).to_owned())}</p>
+        <p class="hint">{text(move |model| scope(model).to_owned())}</p>
         <fieldset class="extensions" aria-label="Extensions" disabled=flag(are_fixed)>
             {Feature::ALL.iter().copied().map(switch).collect_view()}
             <h3>"Priorities"</h3>
@@ -44,32 +46,31 @@ pub(crate) fn ExtensionSettings() -> impl IntoView {
     }
 }
 
-fn are_fixed(app: &App) -> bool {
-    browser::processes().is_some() && !app.shows_past()
+fn are_fixed(model: &Model) -> bool {
+    browser::processes().is_some() && !model.shows_past()
 }
 
 /// Sets the extensions at the shown instant. In the present, the settings keep the changed ones for the next visit.
 pub(crate) fn change_to(features: Features) {
-    let app = app();
-    let before = app.options().features;
-    app.act(UserAction::SetFeatures(features));
-    if !app.shows_past() {
-        app.change_settings(|settings| {
+    let before = model().options().features;
+    send(UserAction::SetFeatures(features));
+    if !model().shows_past() {
+        send(Command::ChangeSettings(settings_with(|settings| {
             // The others may be those of a lesson's task.
             for &feature in Feature::ALL.iter().filter(|it| before.has(**it) != features.has(**it)) {
                 settings.extensions.features = settings.extensions.features.with(feature, features.has(feature));
             }
-        });
+        })));
     }
 }
 
 fn switch(feature: Feature) -> impl IntoView {
     let changed = widgets::on(move |event: web_sys::Event| {
-        change_to(app().options().features.with(feature, event_target_checked(&event)));
+        change_to(model().options().features.with(feature, event_target_checked(&event)));
     });
     view! {
         <label class="row"><span>{feature_title(feature)}</span>
-            <input type="checkbox" data-feature=feature.name() prop:checked=flag(move |app| app.options().features.has(feature)) on:change=changed />
+            <input type="checkbox" data-feature=feature.name() prop:checked=flag(move |model| model.options().features.has(feature)) on:change=changed />
             <small>{purpose(feature)}</small>
         </label>
     }
@@ -92,14 +93,15 @@ pub(crate) fn purpose(feature: Feature) -> &'static str {
 
 fn priority(id: NodeId) -> impl IntoView {
     let current = Memo::new(move |_| {
-        app().signals.version.track();
-        app().options().priority(id)
+        signals().version.track();
+        model().options().priority(id)
     });
     let set = move |value: f64| {
-        let app = app();
-        app.act(UserAction::SetPriority(id, value as u8));
-        if !app.shows_past() {
-            app.change_settings(|settings| settings.extensions.set_priority(id, value as u8));
+        send(UserAction::SetPriority(id, value as u8));
+        if !model().shows_past() {
+            send(Command::ChangeSettings(settings_with(|settings| {
+                settings.extensions.set_priority(id, value as u8)
+            })));
         }
     };
     view! {

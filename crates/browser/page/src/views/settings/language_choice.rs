@@ -2,9 +2,9 @@
 
 use leptos::prelude::*;
 
-use crate::control::app::app;
-use crate::control::browser::{self, site_files};
-use crate::control::language;
+use crate::shell::browser::{self, site_files};
+use crate::shell::host::notify;
+use crate::shell::language;
 use crate::views::common::widgets::{self, act, flag};
 
 /// A list of the languages. A button applies the choice, because an arrow key in the list must not reload the page.
@@ -17,7 +17,7 @@ pub(crate) fn LanguageChoice() -> impl IntoView {
     });
     let apply = act(move || {
         if let Err(error) = language::choose(&chosen.get_untracked()) {
-            app().notify(format!(
+            notify(format!(
                 "the page could not be reloaded: {}",
                 browser::error_text(&error)
             ));

@@ -2,9 +2,9 @@
 
 use leptos::prelude::*;
 
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::browser::site_storage::Store;
+use crate::shell::browser;
+use crate::shell::browser::site_storage::Store;
+use crate::shell::frames;
 use crate::views::common::widgets::{act, text};
 
 /// The key under which the browser stores the choice. `start.js` reads it before the first frame.
@@ -51,7 +51,7 @@ impl Theme {
         };
         Store::Local.set(KEY, self.name());
         // Canvases take their colours from the style sheet, so they must be drawn again.
-        app().touch();
+        frames::touch();
     }
 }
 

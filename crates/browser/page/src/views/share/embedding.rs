@@ -5,10 +5,12 @@ use translation::link::{Link, Target};
 use wasm_bindgen::JsValue;
 use web_sys::{Event, MouseEvent};
 
-use crate::control::app::{app, copy_link, link_to};
-use crate::control::browser::clipboard;
-use crate::control::learn::learning::{self, learning};
-use crate::control::{browser, stored_settings};
+use crate::shell::browser::clipboard;
+use crate::shell::frames;
+use crate::shell::host::notify;
+use crate::shell::learn::learning::{self, learning};
+use crate::shell::sharing::{copy_link, link_to};
+use crate::shell::{browser, stored_settings};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, act, text};
 use crate::views::queue::queue_box;
@@ -56,7 +58,7 @@ pub(crate) fn WholePage() -> impl IntoView {
         // A link that a sandbox blocks would do nothing, and the page would not know.
         event.prevent_default();
         if open_tab(&link.address).is_none() {
-            app().notify("This frame may not open a tab. Paste its link into a new one.".to_owned());
+            notify("This frame may not open a tab. Paste its link into a new one.".to_owned());
             copy_link(link.clone());
         }
     });
@@ -124,7 +126,7 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
 /// Opens the dialog.
 pub(crate) fn open() {
     dialog::open(DIALOG);
-    app().touch();
+    frames::touch();
 }
 
 /// Returns the link for a frame with one part of this page.

@@ -8,10 +8,10 @@ use story::what_if::Change;
 use translation::link::{LENGTH_WITHOUT_WARNING, Target};
 use web_sys::Event;
 
-use crate::control::app::link_to;
-use crate::control::browser::{self, clipboard};
-use crate::control::learn::learning::learning;
-use crate::control::what_if::episodes::{Episodes, ask};
+use crate::shell::browser::{self, clipboard};
+use crate::shell::learn::learning::learning;
+use crate::shell::sharing::link_to;
+use crate::shell::what_if::episodes::{Episodes, ask};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, Flag, act, flag, item, list, text};
 

@@ -3,14 +3,15 @@
 use leptos::prelude::*;
 use page_protocol::LIVE;
 
-use crate::control::app::{App, LinkKind, app};
+use crate::model::{Command, LinkKind, Model};
+use crate::shell::host::send;
 use crate::views::common::widgets::{act, flag};
 
 /// The one line that says what a link has opened.
 #[component]
 pub(crate) fn IntroductionLine() -> impl IntoView {
     view! {
-        <p class="introduction-line" hidden=flag(|app| app.shared_run().is_none())>
+        <p class="introduction-line" hidden=flag(|model| model.shared_run().is_none())>
             "FTQueue shows Raft: how computers agree on one queue, even when some fail."
         </p>
     }
@@ -19,24 +20,24 @@ pub(crate) fn IntroductionLine() -> impl IntoView {
 /// The line, with something to try at the end of the run, and with the way back from the reader's own cluster.
 #[component]
 pub(crate) fn Introduction() -> impl IntoView {
-    let is_away = |app: &App| app.shown_run() == LIVE && app.has_shared_run();
+    let is_away = |model: &Model| model.shown_run() == LIVE && model.has_shared_run();
     view! {
-        <div class="introduction" hidden=flag(|app| app.shared_run().is_none())>
+        <div class="introduction" hidden=flag(|model| model.shared_run().is_none())>
             <IntroductionLine />
             <div>
-                <b hidden=flag(|app| !is_readers_turn(app))>"Your turn: click a node to crash or start it."</b>
-                <button data-do="back-to-shared" hidden=flag(move |app| !is_away(app))
-                    on:click=act(|| app().show_shared_run())>"Back to the shared run"</button>
+                <b hidden=flag(|model| !is_readers_turn(model))>"Your turn: click a node to crash or start it."</b>
+                <button data-do="back-to-shared" hidden=flag(move |model| !is_away(model))
+                    on:click=act(|| send(Command::ShowSharedRun))>"Back to the shared run"</button>
             </div>
-            <button data-do="hide-introduction" aria-label="Hide the introduction" on:click=act(|| app().forget_shared_run())>"✕"</button>
+            <button data-do="hide-introduction" aria-label="Hide the introduction" on:click=act(|| send(Command::ForgetSharedRun))>"✕"</button>
         </div>
     }
 }
 
 /// Reports whether the page shows the run of the link or a branch of it, and has nothing more of it to play.
-fn is_readers_turn(app: &App) -> bool {
-    app.shared_run().is_some_and(|shared| {
-        let is_shown = shared.start.is_some_and(|(run, _)| run == app.shown_run());
-        (is_shown && shared.kind != LinkKind::Episode) || (app.shown_run() != LIVE && app.shows_other_end())
+fn is_readers_turn(model: &Model) -> bool {
+    model.shared_run().is_some_and(|shared| {
+        let is_shown = shared.start.is_some_and(|(run, _)| run == model.shown_run());
+        (is_shown && shared.kind != LinkKind::Episode) || (model.shown_run() != LIVE && model.shows_other_end())
     })
 }

@@ -10,11 +10,12 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{CanvasRenderingContext2d, Event};
 
-use crate::control::app::app;
-use crate::control::browser::{self, clipboard};
-use crate::control::language::translated;
-use crate::control::learn::learning::learning;
-use crate::control::what_if::episodes::{Episodes, ask};
+use crate::shell::browser::{self, clipboard};
+use crate::shell::host::{model, send};
+use crate::shell::language::translated;
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
+use crate::shell::what_if::episodes::{Episodes, ask};
 use crate::state::figure::Figure;
 use crate::state::figure::strip::{FRAMES_MAX, strip, turning_points};
 use crate::state::stage::log_table::Detail;
@@ -50,7 +51,7 @@ thread_local! {
 /// Opens the dialog with the shown episode. A lesson is about its whole run, and about terms.
 pub(crate) fn open() {
     let pictures = PICTURES.with(|pictures| *pictures);
-    let is_lesson = learning().lesson.read_untracked().is_some() && app().shows_past();
+    let is_lesson = learning().lesson.read_untracked().is_some() && model().shows_past();
     pictures.shows_terms.set(is_lesson);
     pictures.figure.set(None);
     pictures.episodes.set(Episodes::default());
@@ -63,7 +64,7 @@ fn later_last_step() -> Option<u32> {
     learning().lesson.with(|view| {
         let view = view.as_ref().filter(|view| view.about.kind == LessonKind::Situation)?;
         let last = view.about.steps.checked_sub(1)?;
-        (view.run == Some(app().shown_run()) && view.bookmark.step < last).then_some(last)
+        (view.run == Some(model().shown_run()) && view.bookmark.step < last).then_some(last)
     })
 }
 
@@ -81,14 +82,14 @@ impl Pictures {
     fn add_later_steps(self) {
         if let Some(last) = untrack(later_last_step) {
             self.awaits_rest.set(true);
-            app().learn(LearnRequest::Go(last));
+            send(LearnRequest::Go(last));
         }
     }
 
     fn draw_rest_on_arrival(self) {
         Effect::new(move || {
-            app().signals.story.track();
-            let is_longer = app()
+            signals().story.track();
+            let is_longer = model()
                 .other_story()
                 .is_some_and(|told| told.until > self.episodes.read_untracked().end);
             if self.awaits_rest.get() && is_longer {

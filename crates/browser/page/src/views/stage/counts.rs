@@ -9,7 +9,7 @@ use raft_core::{Duration, NodeId, Role};
 use story::cluster::Node;
 use web_sys::Element;
 
-use crate::control::browser;
+use crate::shell::browser;
 use crate::state::ring::count::{Count, Counted, count};
 use crate::state::stage::log_table;
 use crate::views::common::canvas;

@@ -14,13 +14,16 @@ use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement, HtmlElement, PointerEvent, WheelEvent};
 
 use super::lanes::{self, GUTTER_PX};
-use crate::control::app::{App, app};
-use crate::control::browser;
-use crate::control::language::translated;
-use crate::control::learn::learning::learning;
+use crate::model::Model;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::{model, send};
+use crate::shell::language::translated;
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::stage::folded_axis::{FoldedAxis, Span};
-use crate::state::stage::player::Command;
 use crate::views::common::widgets::{self, Item, act, clock, flag, item, list};
 
 /// The number of episodes that a person can scroll back to.
@@ -45,18 +48,18 @@ pub(crate) fn Episodes() -> impl IntoView {
     let seen_px = RwSignal::new(0);
     let offered_time = Memo::new(|_| {
         learning().lesson.track();
-        app().signals.story.track();
-        offered(&app())
+        signals().story.track();
+        offered(&model())
     });
     let titles = list(Box::new(move || {
-        let app = app();
-        if app.signals.unfolded.get().has(Part::Timeline) {
+        let model = model();
+        if signals().unfolded.get().has(Part::Timeline) {
             return Vec::new();
         }
-        app.signals.story.track();
+        signals().story.track();
         learning().lesson.track();
         seen_px.track();
-        let (axis, story) = (axis(&app), app.shown_story());
+        let (axis, story) = (axis(&model), model.shown_story());
         let placed = axis.starts().filter_map(|(number, x)| {
             let episode = story.episodes().iter().find(|it| it.number == number)?;
             Some(title(number, episode.title.clone(), x))
@@ -64,11 +67,11 @@ pub(crate) fn Episodes() -> impl IntoView {
         placed.collect()
     }));
     let (width, followed) = (Cell::new(0), Cell::new((0.0, 0)));
-    app().on_frame(move || {
+    frames::on_frame(move || {
         if let Some((canvas, body)) = canvas
             .get_untracked()
             .zip(body())
-            .filter(|_| !app().is_unfolded(Part::Timeline))
+            .filter(|_| !model().is_unfolded(Part::Timeline))
         {
             if seen_px.get_untracked() != body.client_width() {
                 seen_px.set(body.client_width());
@@ -79,7 +82,7 @@ pub(crate) fn Episodes() -> impl IntoView {
         }
     });
     if let Some(body) = body() {
-        browser::on(&body, "scroll", || app().touch());
+        browser::on(&body, "scroll", || frames::touch());
     }
     // Where the pointer went down, and whether it has dragged since.
     let pressed = Rc::new(Cell::new(None::<(f64, bool)>));
@@ -120,26 +123,26 @@ fn body() -> Option<HtmlElement> {
 }
 
 /// Returns the first and the last instant that a lesson offers as answers, if it asks for one in the shown run.
-fn offered(app: &App) -> Option<(Instant, Instant)> {
+fn offered(model: &Model) -> Option<(Instant, Instant)> {
     let between = (learning().lesson).with_untracked(|view| view.as_ref()?.question.as_ref()?.between);
-    between.filter(|_| app.shows_run_of(|_| true))
+    between.filter(|_| model.shows_run_of(|_| true))
 }
 
-fn axis(app: &App) -> FoldedAxis {
-    if let Some((first, last)) = offered(app) {
+fn axis(model: &Model) -> FoldedAxis {
+    if let Some((first, last)) = offered(model) {
         // A message that is in flight at the first instant has left before it.
         let from = Instant(first.0.saturating_sub(last.since(first).0 / 8));
         let seen = body().map_or(0.0, |body| f64::from(body.client_width()));
         return FoldedAxis::even(from, last, GUTTER_PX, (seen - GUTTER_PX - CLOCK_PX).max(1.0));
     }
-    let (story, now) = (app.shown_story(), app.story_end());
-    let (all, pointed_at) = (story.episodes(), pointed_at(app));
+    let (story, now) = (model.shown_story(), model.story_end());
+    let (all, pointed_at) = (story.episodes(), pointed_at(model));
     let spans = all[all.len().saturating_sub(pointed_at.unwrap_or(EPISODES_SHOWN))..]
         .iter()
         .map(|episode| Span {
             number: episode.number,
             from: episode.began,
-            busy_from: app.shown_lanes().first_message(episode.began).unwrap_or(now),
+            busy_from: model.shown_lanes().first_message(episode.began).unwrap_or(now),
             until: episode.ended.unwrap_or(now),
             title_px: title_width(&translated(&episode.title)) + TITLE_GAP_PX,
         });
@@ -151,9 +154,10 @@ fn axis(app: &App) -> FoldedAxis {
 }
 
 /// Returns how many of the last episodes must be in view together, if a step of a lesson points at the timeline.
-fn pointed_at(app: &App) -> Option<usize> {
+fn pointed_at(model: &Model) -> Option<usize> {
     let step = (learning().lesson).with_untracked(|view| Some(view.as_ref()?.bookmark.step))?;
-    app.shows_run_of(|view| view.lights.area == Some(Area::Timeline))
+    model
+        .shows_run_of(|view| view.lights.area == Some(Area::Timeline))
         .then_some(if step == 0 { EPISODES_SHOWN } else { 2 })
 }
 
@@ -187,24 +191,24 @@ fn pointer_x(event: &PointerEvent) -> f64 {
 }
 
 fn click(x: f64) {
-    let axis = axis(&app());
+    let axis = axis(&model());
     match axis.at(x).and_then(|(stretch, _)| stretch.episode) {
-        Some(number) if x <= axis.end() && offered(&app()).is_none() => replay(number),
+        Some(number) if x <= axis.end() && offered(&model()).is_none() => replay(number),
         _ => look_at(x),
     }
 }
 
 fn replay(episode: u32) {
-    app().command(Command::Replay(episode));
+    send(PlayerCommand::Replay(episode));
 }
 
 /// Shows the instant at a pixel, or beyond the axis the end of the story.
 fn look_at(x: f64) {
-    let app = app();
-    let axis = axis(&app);
-    match axis.at(x).filter(|_| x < axis.end() || offered(&app).is_some()) {
-        Some((_, at)) => app.command(Command::LookAt(app.shown_run(), at)),
-        None => app.command(Command::ShowEnd),
+    let model = model();
+    let axis = axis(&model);
+    match axis.at(x).filter(|_| x < axis.end() || offered(&model).is_some()) {
+        Some((_, at)) => send(PlayerCommand::LookAt(model.shown_run(), at)),
+        None => send(PlayerCommand::ShowEnd),
     }
 }
 
@@ -227,26 +231,30 @@ fn scroll_sideways(event: WheelEvent) {
 
 /// Draws the lanes. Scrolls when the shown instant moves out of sight, but not while a person looks at earlier episodes.
 fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, followed: &Cell<(f64, i32)>) {
-    let app = app();
-    let axis = axis(&app);
+    let model = model();
+    let axis = axis(&model);
     let end = axis.end().max(axis.title_end() + f64::from(FOLD_BUTTON_PX) - NOW_PX);
     let needed = (end + NOW_PX) as i32;
     if width.replace(needed) != needed {
         let _ = body.style().set_property("--axis-px", &format!("{needed}px"));
     }
-    let x = if app.shows_past() { axis.x(app.shown_at()) } else { end };
+    let x = if model.shows_past() {
+        axis.x(model.shown_at())
+    } else {
+        end
+    };
     let state = (x, body.client_width());
     if followed.replace(state) != state {
         let (left, seen) = (f64::from(body.scroll_left()), f64::from(body.client_width()));
         let wanted = left.max(x + NOW_PX - seen).min(x - GUTTER_PX - TITLE_GAP_PX);
         body.set_scroll_left(wanted.ceil() as i32);
     }
-    let last = match offered(&app) {
+    let last = match offered(&model) {
         Some((_, last)) => (last, clock(last)),
-        None if app.other_story().is_some() => (app.story_end(), "the end".to_owned()),
-        None => (app.story_end(), "now".to_owned()),
+        None if model.other_story().is_some() => (model.story_end(), "the end".to_owned()),
+        None => (model.story_end(), "now".to_owned()),
     };
-    lanes::paint(canvas, &app, &axis, f64::from(body.scroll_left()), last);
+    lanes::paint(canvas, &model, &axis, f64::from(body.scroll_left()), last);
 }
 
 /// Marks the titles that an edge of the timeline, or the title before them, would cut.

@@ -6,7 +6,8 @@ use story::recovery::data_loss;
 use story::viewpoint::Viewpoint;
 use story::{Claim, Suggestion, headline};
 
-use crate::control::app::App;
+use crate::model::Model;
+use crate::shell::signals::signals;
 use crate::state::ring::availability::availability;
 use crate::state::why::of_headline;
 use crate::views::common::screen::{Screen, Source};
@@ -41,18 +42,18 @@ pub(crate) fn Headline(source: Source) -> impl IntoView {
 }
 
 /// Reports whether the page says what it is, because a person has done nothing and the cluster needs no help.
-pub(super) fn is_first_screen(app: &App) -> bool {
-    let cluster = app.shown();
+pub(super) fn is_first_screen(model: &Model) -> bool {
+    let cluster = model.shown();
     let is_whole = || cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
-    app.is_untouched() && is_whole()
+    model.is_untouched() && is_whole()
 }
 
 /// Returns why the nodes elect no leader, if the page was opened with a network that is too slow.
-pub(super) fn slow_start(app: &App) -> Option<Claim> {
-    let Suggestion::LengthenTimers(round_trip_ms) = is_first_screen(app).then(|| app.suggestion())?? else {
+pub(super) fn slow_start(model: &Model) -> Option<Claim> {
+    let Suggestion::LengthenTimers(round_trip_ms) = is_first_screen(model).then(|| model.suggestion())?? else {
         return None;
     };
-    let timeout_ms = app.signals.settings.get().election_ms.1;
+    let timeout_ms = signals().settings.get().election_ms.1;
     Some(Claim::VotesTooLate {
         round_trip_ms,
         timeout_ms,

@@ -6,8 +6,8 @@ use raft_core::{Instant, NodeId};
 use story::lanes::{Lanes, Look};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
-use crate::control::app::App;
-use crate::control::language::translated;
+use crate::model::Model;
+use crate::shell::language::translated;
 use crate::state::stage::cut_times::cut_times;
 use crate::state::stage::folded_axis::FoldedAxis;
 use crate::views::common::canvas::{self, Palette};
@@ -32,7 +32,7 @@ struct Sheet<'a> {
 /// Draws the part of the axis that begins at the pixel `left`. The lanes end at the instant `now`, which has the name `last`.
 pub(super) fn paint(
     canvas: &HtmlCanvasElement,
-    app: &App,
+    model: &Model,
     axis: &FoldedAxis,
     left: f64,
     (now, last): (Instant, String),
@@ -40,7 +40,7 @@ pub(super) fn paint(
     let Some((context, _, height)) = canvas::ready(canvas) else {
         return;
     };
-    let (nodes, lanes) = (app.story_nodes(), app.shown_lanes());
+    let (nodes, lanes) = (model.story_nodes(), model.shown_lanes());
     canvas::with_palette(|palette| {
         let sheet = Sheet {
             context: &context,
@@ -53,7 +53,7 @@ pub(super) fn paint(
         let _ = context.translate(-left, 0.0);
         context.set_font(FONT);
         context.set_text_align("center");
-        for (from, until) in cut_times(&app.shown_journal(), now) {
+        for (from, until) in cut_times(model.shown_journal(), now) {
             sheet.band(from, until);
         }
         for id in &nodes {
@@ -62,9 +62,13 @@ pub(super) fn paint(
         sheet.messages(&lanes);
         sheet.folds();
         if !axis.stretches().is_empty() {
-            sheet.playhead(app.shows_past().then(|| app.shown_at()), &last, now <= app.story_end());
+            sheet.playhead(
+                model.shows_past().then(|| model.shown_at()),
+                &last,
+                now <= model.story_end(),
+            );
         }
-        if let Some((flight, _)) = &*app.lit_message.borrow() {
+        if let Some((flight, _)) = model.lit_message() {
             let point = |at: Instant, id: NodeId| (axis.x(at), sheet.y(id));
             let (from, to) = (point(flight.sent, flight.id.from), point(flight.ends, flight.to));
             sheet.stroke(&palette.ink, 2.5, from, to);

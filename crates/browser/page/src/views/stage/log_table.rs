@@ -10,7 +10,9 @@ use story::cluster::Node;
 use wasm_bindgen::JsCast;
 
 use super::log_tools::{self, Scroll};
-use crate::control::app::app;
+use crate::model::Command;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::glossary::words;
 use crate::state::logs::entry::summary;
@@ -142,15 +144,15 @@ fn detail_of(screen: &Screen) -> Detail {
 /// Scrolls to the entry of a card if that is out of view, and back to the end when another run is shown.
 fn follow_card(table: Table, scroll: Scroll) {
     Effect::new(move || {
-        if let Selection::Entry(_, index) = app().signals.selected.get()
-            && app().is_unfolded(Part::Logs)
-            && !app().shows_lesson()
+        if let Selection::Entry(_, index) = signals().selected.get()
+            && model().is_unfolded(Part::Logs)
+            && !model().shows_lesson()
             && table.read_untracked().indexes.iter().all(|(shown, _)| *shown != index)
         {
             scroll.go_to(index);
         }
     });
-    let run = Memo::new(|_| Source::Page.read(|_| app().shown_run()));
+    let run = Memo::new(|_| Source::Page.read(|_| model().shown_run()));
     Effect::new(move || run.with(|_| scroll.follow_newest()));
 }
 
@@ -263,12 +265,12 @@ fn open_card(id: NodeId, scroll: Scroll, event: &web_sys::MouseEvent) {
         .get_attribute("data-index")
         .and_then(|index| index.parse().ok());
     if let Some(index) = index.filter(|_| event_target::<web_sys::Element>(event).class_list().contains("earlier")) {
-        app().unfold(Part::Logs, true);
+        send(Command::Unfold(Part::Logs));
         return scroll.go_to(LogIndex(index));
     }
-    if let Some(index) = index.filter(|_| app().is_unfolded(Part::Timeline)) {
+    if let Some(index) = index.filter(|_| model().is_unfolded(Part::Timeline)) {
         // The timeline lights the entry's way through the nodes.
-        app().request(Request::View(ViewRequest::Light(LogIndex(index))));
+        send(Request::View(ViewRequest::Light(LogIndex(index))));
     }
     asking::open_card(index.map_or(Selection::Node(id), |index| Selection::Entry(id, LogIndex(index))));
 }

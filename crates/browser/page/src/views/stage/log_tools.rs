@@ -4,8 +4,9 @@ use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId};
 use web_sys::{Event, WheelEvent};
 
-use crate::control::app::app;
-use crate::control::learn::learning::SNAPSHOT_SITUATION;
+use crate::model::Command;
+use crate::shell::host::{model, send};
+use crate::shell::learn::learning::SNAPSHOT_SITUATION;
 use crate::state::folds::Part;
 use crate::state::stage::log_table::span;
 use crate::state::why;
@@ -29,7 +30,7 @@ pub(super) struct Scroll {
 impl Scroll {
     /// Returns the last index to show. A snapshot may have replaced the chosen one.
     pub(super) fn until(self) -> LogIndex {
-        let (first, last) = span(&app().shown());
+        let (first, last) = span(model().shown());
         self.until.get().map_or(last, |until| until.max(first).min(last))
     }
 
@@ -40,7 +41,7 @@ impl Scroll {
 
     /// Shows the entries up to this one.
     pub(super) fn go_to(self, index: LogIndex) {
-        self.until.set((index < span(&app().shown()).1).then_some(index));
+        self.until.set((index < span(model().shown()).1).then_some(index));
     }
 
     /// Returns to the newest entries.
@@ -51,7 +52,7 @@ impl Scroll {
     /// Follows a wheel that turns sideways, or with Shift.
     pub(super) fn turn(self, event: &WheelEvent) {
         let is_sideways = event.delta_x().abs() > event.delta_y().abs();
-        if app().is_unfolded(Part::Logs) && (is_sideways || event.shift_key()) {
+        if model().is_unfolded(Part::Logs) && (is_sideways || event.shift_key()) {
             event.prevent_default();
             let px = self.rest_px.get_untracked() + if is_sideways { event.delta_x() } else { event.delta_y() };
             self.rest_px.set(px % WHEEL_PX);
@@ -69,7 +70,7 @@ pub(super) fn buttons() -> AnyView {
             <button data-do="set-up-logs" aria-haspopup="dialog" title="Type logs of your own, and ask about them"
                 on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up…"</button>
             <button data-do="see-snapshot" title="Watch a leader send a snapshot, in a simulated run"
-                on:click=act(|| app().open_named_lesson(SNAPSHOT_SITUATION.to_owned()))>"Snapshot…"</button>
+                on:click=act(|| send(Command::OpenNamedLesson(SNAPSHOT_SITUATION.to_owned())))>"Snapshot…"</button>
             <TermsButton />
         </div>
         <FoldButton part=Part::Logs title="Indexes, match, next, and all entries" />
@@ -107,8 +108,8 @@ pub(super) fn slider(scroll: Scroll) -> AnyView {
 /// Returns `matchIndex` and `nextIndex` of a follower.
 pub(super) fn progress(id: NodeId) -> AnyView {
     let value = move |position: usize| {
-        text(move |app| {
-            let cluster = app.shown();
+        text(move |model| {
+            let cluster = model.shown();
             let known = cluster
                 .leader()
                 .and_then(|leader| leader.status.as_ref()?.progress.iter().find(|known| known.id == id));

@@ -7,9 +7,11 @@ use raft_core::NodeId;
 use story::Place;
 
 use super::headline::{is_first_screen, slow_start};
-use crate::control::app::{App, app};
-use crate::control::language::translated;
-use crate::control::learn::learning::learning;
+use crate::model::Model;
+use crate::shell::host::model;
+use crate::shell::language::translated;
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
 use crate::state::why;
 use crate::views::common::widgets::flag;
 use crate::views::{asking, glossary};
@@ -49,29 +51,29 @@ struct Said {
 #[component]
 pub(crate) fn StageSentence() -> impl IntoView {
     let now = Memo::new(|_| {
-        let app = app();
-        app.signals.version.track();
-        said(&app)
+        let model = model();
+        signals().version.track();
+        said(&model)
     });
-    view! { <div class="sentence" data-prompt=flag(|app| prompt(app).is_some())>{move || marked(now.get())}</div> }
+    view! { <div class="sentence" data-prompt=flag(|model| prompt(model).is_some())>{move || marked(now.get())}</div> }
 }
 
-fn said(app: &App) -> Said {
+fn said(model: &Model) -> Said {
     let plain = |text: String| Said {
         text,
         ..Said::default()
     };
-    if let Some(why) = slow_start(app) {
+    if let Some(why) = slow_start(model) {
         return plain(why.to_string());
     }
-    if let Some(said) = at_stop_of_dare(app) {
+    if let Some(said) = at_stop_of_dare(model) {
         return said;
     }
-    if let Some(prompt) = prompt(app) {
+    if let Some(prompt) = prompt(model) {
         return plain(prompt);
     }
-    if is_first_screen(app) {
-        return plain(match app.shown().members_only().count() {
+    if is_first_screen(model) {
+        return plain(match model.shown().members_only().count() {
             1 => "One computer keeps a queue. Try to break it.".to_owned(),
             2 => "Two computers keep one queue. Try to break it.".to_owned(),
             3 => "Three computers keep one queue. Try to break it.".to_owned(),
@@ -82,10 +84,10 @@ fn said(app: &App) -> Said {
             count => format!("{count} computers keep one queue. Try to break it."),
         });
     }
-    let Some(place) = app.shown_place() else {
+    let Some(place) = model.shown_place() else {
         // The run of a lesson can be calm up to its step.
-        let has_arrived = app.other_story().is_some_and(|other| other.run == app.shown_run());
-        let is_before = app.shows_past() && (has_arrived || !app.shown_story().episodes().is_empty());
+        let has_arrived = model.other_story().is_some_and(|other| other.run == model.shown_run());
+        let is_before = model.shows_past() && (has_arrived || !model.shown_story().episodes().is_empty());
         return plain(
             if is_before {
                 "Nothing has happened yet in this run."
@@ -95,11 +97,11 @@ fn said(app: &App) -> Said {
             .to_owned(),
         );
     };
-    let story = app.shown_story();
+    let story = model.shown_story();
     match story.sentence(place) {
         Some(sentence) => Said {
             text: sentence.claim.to_string(),
-            lit: app.lit_node(),
+            lit: model.lit_node(),
             place: Some(place),
             question: why::of_sentence(sentence),
             is_harm: false,
@@ -114,8 +116,8 @@ fn said(app: &App) -> Said {
 }
 
 /// Returns why time waits in a dare: for the first move, at a hold, or at the harm. After any other turn, its last sentence stays.
-fn at_stop_of_dare(app: &App) -> Option<Said> {
-    let dare = app.dare_at_stop().filter(|_| !asking::is_card_open())?;
+fn at_stop_of_dare(model: &Model) -> Option<Said> {
+    let dare = model.dare_at_stop().filter(|_| !asking::is_card_open())?;
     let goal = || (learning().lesson).with_untracked(|view| view.as_ref()?.task.as_ref()?.goals.first().cloned());
     let text = match dare.harm {
         Some(harm) => harm.to_string(),
@@ -130,14 +132,14 @@ fn at_stop_of_dare(app: &App) -> Option<Said> {
 }
 
 /// Returns what stands in place of a sentence while a lesson speaks: a hint for its question, or the title of its step.
-fn prompt(app: &App) -> Option<String> {
+fn prompt(model: &Model) -> Option<String> {
     let view = learning().lesson.read_untracked();
-    if is_first_screen(app) {
+    if is_first_screen(model) {
         return Some(view.as_ref()?.title.clone());
     }
     let view = view
         .as_ref()
-        .filter(|_| app.shows_other_end() && app.shows_run_of(|_| true))?;
+        .filter(|_| model.shows_other_end() && model.shows_run_of(|_| true))?;
     match view.open_question() {
         Some(question) if question.between.is_some() => {
             Some("Move along the timeline, and watch the nodes and their logs.".to_owned())
@@ -175,7 +177,7 @@ fn marked(
     let (start, end) = start.map_or((0, 0), |start| (start, start + name.len()));
     let words = |part: &str| glossary::explained_if(part, Box::new(move |key| is_new(key, place)));
     let is_unnamed = start == end;
-    let verdict = is_harm.then(|| match app().dare_at_stop() {
+    let verdict = is_harm.then(|| match model().dare_at_stop() {
         Some(dare) if dare.is_solution => translated("This breaks it."),
         _ => translated("You broke it."),
     });

@@ -8,10 +8,13 @@ use story::flights::Flight;
 use story::{Episode, Place, Sentence};
 
 use super::last_visit::LastVisit;
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::model::Model;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::inside::sentence_message::message_of;
-use crate::state::stage::player::Command;
 use crate::state::why;
 use crate::views::asking;
 use crate::views::common::canvas;
@@ -32,11 +35,11 @@ pub(crate) fn StoryPanel() -> impl IntoView {
     log.on_load(|log| canvas::watch_size(&log));
     follow_newest(log);
     let episodes = list(Box::new(|| {
-        let app = app();
-        app.signals.story.track();
-        let story = app.shown_story();
+        let model = model();
+        signals().story.track();
+        let story = model.shown_story();
         let all = story.episodes();
-        let first_own = app.other_story().map_or(u32::MAX, |other| other.first_own);
+        let first_own = model.other_story().map_or(u32::MAX, |other| other.first_own);
         let live_count = all.partition_point(|episode| episode.number < first_own);
         all[live_count.saturating_sub(EPISODES_SHOWN)..]
             .iter()
@@ -55,19 +58,19 @@ pub(crate) fn StoryPanel() -> impl IntoView {
 /// Scrolls to the shown sentence whenever that is another one, unless a person has scrolled away from the last one.
 fn follow_newest(log: NodeRef<Div>) {
     let seen = Cell::new((None::<Place>, 0));
-    app().on_frame(move || {
-        let app = app();
+    frames::on_frame(move || {
+        let model = model();
         let Some(log) = log.get_untracked() else {
             return;
         };
-        let state = (app.shown_place(), log.client_height());
+        let state = (model.shown_place(), log.client_height());
         let before = seen.replace(state);
         if before == state {
             return;
         }
         let is_same_episode = before.0.map(|it| it.episode) == state.0.map(|it| it.episode);
         let is_away = log.scroll_top() < SCROLLED_TO.get().min(log.scroll_height() - log.client_height()) - 1;
-        if !(is_away && is_same_episode) || app.shows_past() {
+        if !(is_away && is_same_episode) || model.shows_past() {
             // By then, the new elements exist.
             browser::next_frame(move || {
                 if let Some(last) = browser::find(".episode li.shown").or_else(|| browser::find(".episode.current")) {
@@ -79,23 +82,23 @@ fn follow_newest(log: NodeRef<Div>) {
     });
 }
 
-fn is_current(app: &App, episode: u32) -> bool {
-    app.shown_place().is_some_and(|place| place.episode == episode)
+fn is_current(model: &Model, episode: u32) -> bool {
+    model.shown_place().is_some_and(|place| place.episode == episode)
 }
 
 fn episode(episode: &Episode) -> Item {
     let (number, began, heading) = (episode.number, episode.began, episode.heading.clone());
     item(format!("{number} {} {heading}", began.0), move || {
         let sentences = list(Box::new(move || {
-            let app = app();
-            app.signals.story.track();
-            let story = app.shown_story();
+            let model = model();
+            signals().story.track();
+            let story = model.shown_story();
             let all = story.episode(number).into_iter().flat_map(|episode| &episode.sentences);
             let place = |told| Place { episode: number, told };
             (1..).zip(all).map(|(told, it)| sentence(place(told), it)).collect()
         }));
-        let class = text(move |app| {
-            if is_current(app, number) {
+        let class = text(move |model| {
+            if is_current(model, number) {
                 "episode current"
             } else {
                 "episode"
@@ -111,8 +114,8 @@ fn sentence(place: Place, told: &Sentence) -> Item {
     let question = why::of_sentence(told);
     let told = told.clone();
     item(format!("{} {} {words}", place.told, at.0), move || {
-        let class = text(move |app| {
-            match app.shown_place() {
+        let class = text(move |model| {
+            match model.shown_place() {
                 Some(shown) if shown == place => "shown",
                 Some(shown) if shown < place => "coming",
                 _ => "",
@@ -123,18 +126,19 @@ fn sentence(place: Place, told: &Sentence) -> Item {
         let message = Memo::new_with_compare(
             move |known: Option<&Option<Flight>>| {
                 known.copied().flatten().or_else(|| {
-                    app().signals.story.track();
-                    message_of(&told, &app().shown_lanes())
+                    signals().story.track();
+                    message_of(&told, model().shown_lanes())
                 })
             },
             |before, now| before.map(Option::is_some) != now.map(Option::is_some),
         );
         // In the present, a sentence appears when the one before it has been read.
-        let is_unread = flag(move |app| !app.is_looking_back() && app.shown_place().is_some_and(|shown| shown < place));
+        let is_unread =
+            flag(move |model| !model.is_looking_back() && model.shown_place().is_some_and(|shown| shown < place));
         view! {
             <li class=class hidden=is_unread>
-                <button title="Show this instant" data-at=at.0.to_string() data-why=question on:click=act(move || app().command(Command::GoTo(place, at)))
-                    tabindex=text(move |app| if is_current(app, place.episode) { "0" } else { "-1" }.to_owned())>
+                <button title="Show this instant" data-at=at.0.to_string() data-why=question on:click=act(move || send(PlayerCommand::GoTo(place, at)))
+                    tabindex=text(move |model| if is_current(model, place.episode) { "0" } else { "-1" }.to_owned())>
                     <span>{words}</span>
                 </button>
                 {move || current(message).map(asking::message_button)}

@@ -1,6 +1,5 @@
 //! The button *Cut*, and the wall between the sides of a cut.
 
-use std::cell::Cell;
 use std::f64::consts::PI;
 use std::rc::Rc;
 
@@ -12,14 +11,13 @@ use story::cluster::Side;
 use story::diagnosis::strength;
 use web_sys::{Element, MouseEvent};
 
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::send;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, flag, item, list, text};
-use crate::views::queue::queue_box;
 use crate::views::ring::free_room::{self, Room};
 use crate::views::ring::geometry::{ASPECT, RADIUS, around, node_radius};
-use crate::views::ring::links;
 use crate::views::ring::wall_geometry::{Group, groups, open_side, walled_groups};
 
 /// How far from the middle a wall ends, as a part of the stage's width.
@@ -30,56 +28,27 @@ const LABEL_GAP: f64 = 0.1;
 const LABEL_HEIGHT: f64 = 0.06;
 const LABEL_WIDER: f64 = 0.15;
 
-thread_local! {
-    /// Whether a cut waits for the queue and the session.
-    static IS_PREPARING: Cell<bool> = const { Cell::new(false) };
-}
-
 /// The button that cuts the network, or repairs it.
 #[component]
 pub(crate) fn CutButton() -> impl IntoView {
-    let has_cuts = |app: &App| app.shown().nodes().any(|node| !node.cut.is_empty());
     let press = widgets::on(move |event: MouseEvent| {
         // The second half of a double click would undo the first.
-        if event.detail() > 1 {
-            return;
-        }
-        let showed_cuts = has_cuts(&app());
-        app().leave_replay();
-        match (showed_cuts, has_cuts(&app())) {
-            (true, true) => links::repair_all(),
-            (false, false) => cut_when_ready(),
-            _ => {}
+        if event.detail() < 2 {
+            send(Command::CutOrRepair);
         }
     });
-    let class = text(|app| {
-        let is_next = app.stage_suggestion() == Some(Suggestion::RepairAll);
+    let class = text(|model| {
+        let is_next = model.stage_suggestion() == Some(Suggestion::RepairAll);
         if is_next { "cut-button next" } else { "cut-button" }.to_owned()
     });
     let either = move |to_cut: &'static str, to_repair: &'static str| {
-        text(move |app| if has_cuts(app) { to_repair } else { to_cut }.to_owned())
+        text(move |model| if model.has_cuts() { to_repair } else { to_cut }.to_owned())
     };
-    let is_useless = flag(|app| {
-        app.signals.needs.track();
-        !app.can_take_sides() || app.shown().configuration().voters().count() < 2
-    });
+    let is_useless = flag(|model| !model.can_take_sides() || model.shown().configuration().voters().count() < 2);
     view! {
         <button class=class data-do=either("cut", "repair") hidden=is_useless on:click=press
             title=either("Cut the leader and a minority off from the other nodes", "Repair all links")>{either("Cut", "Repair")}</button>
     }
-}
-
-/// Cuts the network as soon as a push behind the wall needs nothing from the other side.
-pub(super) fn cut_when_ready() {
-    if !IS_PREPARING.replace(true) {
-        queue_box::prepare_push(cut);
-    }
-}
-
-fn cut() {
-    IS_PREPARING.set(false);
-    links::cut_in_halves();
-    app().wait_at_cut();
 }
 
 /// The walls, and the size of each side.

@@ -12,8 +12,10 @@ use story::client_talks::Talk;
 use story::viewpoint::Ticket;
 use web_sys::{KeyboardEvent, PointerEvent};
 
-use crate::control::app::app;
-use crate::control::browser;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::{model, send};
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
 use crate::views::ring::free_room::{self, Room};
@@ -118,12 +120,12 @@ pub(crate) fn You(source: Source) -> impl IntoView {
             .unwrap_or_default()
     }));
     let click = act(|| {
-        if !HAS_DRAGGED.take() && !app().change_sides() {
+        if !HAS_DRAGGED.take() && !change_sides() {
             browser::focus("[data-do=push]");
         }
     });
     let key = widgets::on(|event: KeyboardEvent| {
-        if event.key().starts_with("Arrow") && app().change_sides() {
+        if event.key().starts_with("Arrow") && change_sides() {
             event.prevent_default();
             event.stop_propagation();
         }
@@ -151,7 +153,7 @@ pub(crate) fn You(source: Source) -> impl IntoView {
             <div aria-hidden="true">{message}</div>
             <button class=part(|it| if it.is_at_cut { "you at-cut" } else { "you" }.to_owned()) node_ref=button data-do="you" data-word="client"
                 aria-label=part(|it| it.name.clone()) title=part(|it| it.name.clone())
-                on:click=click on:keydown=key on:transitionend=widgets::on(|_: web_sys::TransitionEvent| app().redraw()) on:pointerdown=widgets::on(press)
+                on:click=click on:keydown=key on:transitionend=widgets::on(|_: web_sys::TransitionEvent| frames::redraw()) on:pointerdown=widgets::on(press)
                 on:pointermove=widgets::on(move |event: PointerEvent| drag(&event, dragged))
                 on:pointerup=release(true) on:pointercancel=release(false)>"You"</button>
             <ol class=part(|it| if it.place.1 > ASPECT * 0.7 { "tickets above" } else { "tickets" }.to_owned())
@@ -310,7 +312,7 @@ fn place_beside(id: NodeId, side: &[NodeId], count: usize, room: f64) -> Point {
 
 fn press(event: PointerEvent) {
     HAS_DRAGGED.set(false);
-    if event.button() == 0 && app().can_take_sides() && !app().shown().sides().is_empty() {
+    if event.button() == 0 && model().can_take_sides() && !model().shown().sides().is_empty() {
         PRESS.set(Some((
             (f64::from(event.client_x()), f64::from(event.client_y())),
             false,
@@ -335,14 +337,21 @@ fn drag(event: &PointerEvent, dragged: RwSignal<Option<Point>>) {
 
 /// Puts the person on the side of the node that is nearest to a place.
 fn drop_at((x, y): Point) {
-    let app = app();
-    app.leave_replay();
-    let nodes = app.shown().members();
+    send(Command::LeaveReplay);
+    let nodes = model().shown().members();
     let away = |id: &NodeId| {
         let centre = centre_of(*id, nodes.len());
         Math::hypot(centre.0 - x, centre.1 - y)
     };
     if let Some(nearest) = nodes.iter().min_by(|one, other| away(one).total_cmp(&away(other))) {
-        app.stand_beside(*nearest);
+        send(Command::StandBeside(*nearest));
     }
+}
+
+/// Puts the person on the next side of a cut. Returns whether there is one.
+fn change_sides() -> bool {
+    if model().can_take_sides() {
+        send(Command::ChangeSides);
+    }
+    model().can_change_sides()
 }

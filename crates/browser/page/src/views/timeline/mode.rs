@@ -3,21 +3,24 @@
 use leptos::prelude::*;
 use page_protocol::{LIVE, Request};
 
-use crate::control::app::{App, app};
-use crate::control::browser;
-use crate::control::language::translated;
+use crate::model::Model;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::frames;
+use crate::shell::host::{model, send};
+use crate::shell::language::translated;
+use crate::shell::signals::signals;
 use crate::state::glossary::words;
 use crate::state::panel::is_own_name;
-use crate::state::stage::player::Command;
 use crate::views::common::widgets::{act, clock, flag, text};
 
 /// The left half says what is shown, the right half is the button.
 #[component]
 pub(crate) fn ModePill() -> impl IntoView {
     /// Returns the style and the text for what is shown.
-    fn mode(app: &App) -> (&'static str, String) {
-        match &app.shown().moment {
-            None if app.signals.stopped.get() => ("stopped", "Stopped".to_owned()),
+    fn mode(model: &Model) -> (&'static str, String) {
+        match &model.shown().moment {
+            None if signals().stopped.get() => ("stopped", "Stopped".to_owned()),
             None => ("live", "Live".to_owned()),
             Some(moment) if moment.run == LIVE => {
                 ("past", format!("Past, {}", clock(moment.at).replace(' ', "\u{a0}")))
@@ -26,22 +29,22 @@ pub(crate) fn ModePill() -> impl IntoView {
         }
     }
     let leave = act(|| {
-        let app = app();
-        if !app.shows_past() {
-            return app.request(Request::Step { later: false });
+        let model = model();
+        if !model.shows_past() {
+            return send(Request::Step { later: false });
         }
-        app.command(Command::ShowPresent);
+        send(PlayerCommand::ShowPresent);
     });
-    app().on_frame(name_document);
+    frames::on_frame(name_document);
     view! {
-        <div class=text(|app| format!("mode {}", mode(app).0)) role="group" aria-label="Time that is shown">
-            <span data-own-text=flag(|app| matches!(mode(app), ("branch", name) if is_own_name(&name)))
-                data-word=text(|app| words::mode(&app.shown()).to_owned()) title=text(|app| mode(app).1)>{text(|app| mode(app).1)}</span>
-            <button data-do=text(|app| if app.shows_past() { "now" } else { "rewind" }.to_owned())
-                title=text(|app| if app.shows_past() { "Show the present (End)" } else { "Show the latest event; the cluster keeps running" }.to_owned())
+        <div class=text(|model| format!("mode {}", mode(model).0)) role="group" aria-label="Time that is shown">
+            <span data-own-text=flag(|model| matches!(mode(model), ("branch", name) if is_own_name(&name)))
+                data-word=text(|model| words::mode(model.shown()).to_owned()) title=text(|model| mode(model).1)>{text(|model| mode(model).1)}</span>
+            <button data-do=text(|model| if model.shows_past() { "now" } else { "rewind" }.to_owned())
+                title=text(|model| if model.shows_past() { "Show the present (End)" } else { "Show the latest event; the cluster keeps running" }.to_owned())
                 on:click=leave>
-                <span aria-hidden="true">{text(|app| if app.shows_past() { "⇥ " } else { "⇤ " }.to_owned())}</span>
-                {text(|app| if app.shows_past() { "Back to live" } else { "Rewind" }.to_owned())}
+                <span aria-hidden="true">{text(|model| if model.shows_past() { "⇥ " } else { "⇤ " }.to_owned())}</span>
+                {text(|model| if model.shows_past() { "Back to live" } else { "Rewind" }.to_owned())}
             </button>
         </div>
     }
@@ -49,8 +52,8 @@ pub(crate) fn ModePill() -> impl IntoView {
 
 /// Names the shown run and the cluster in the title of the browser's tab, unless it is the live run of the first cluster.
 fn name_document() {
-    let app = app();
-    let run = app
+    let model = model();
+    let run = model
         .shown()
         .moment
         .as_ref()
@@ -62,8 +65,8 @@ fn name_document() {
                 translated(&moment.name)
             }
         });
-    let cluster = (app.slot.slot > 0).then(|| translated(&format!("cluster {}", app.slot.slot + 1)));
-    let beside = app.slot.beside.as_ref().map(|(name, _)| name.clone());
+    let cluster = (model.home().slot > 0).then(|| translated(&format!("cluster {}", model.home().slot + 1)));
+    let beside = model.home().beside.as_ref().map(|(name, _)| name.clone());
     let parts = run.into_iter().chain(beside.or(cluster)).chain(["FTQueue".to_owned()]);
     let title = parts.collect::<Vec<String>>().join(" · ");
     if browser::document().title() != title {

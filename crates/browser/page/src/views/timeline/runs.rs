@@ -8,8 +8,10 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::Closure;
 use web_sys::ResizeObserver;
 
-use crate::control::app::{App, app};
-use crate::control::browser;
+use crate::model::{Command, Model};
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::inside::selection::SideTab;
 use crate::state::panel::{self, Panel};
 use crate::views::common::dialog;
@@ -29,9 +31,9 @@ pub(crate) fn Runs() -> impl IntoView {
 #[component]
 fn Row() -> impl IntoView {
     let shown = Memo::new(|_| {
-        let app = app();
-        app.signals.panel.track();
-        let panel = app.panel.borrow();
+        let model = model();
+        signals().panel.track();
+        let panel = model.panel();
         (panel.shown().map(|run| run.id), panel.runs.len())
     });
     Effect::new(move || {
@@ -97,7 +99,7 @@ fn run(run: RunSummary) -> widgets::Item {
                 <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
                     on:click=request(move || Request::Show(id))>
                     <span data-own-text=is_own>{name}</span>
-                    {(id == LIVE).then(|| view! { <small hidden=flag(|app| !app.shows_past() || shows_other_run(app))>"its past"</small> })}
+                    {(id == LIVE).then(|| view! { <small hidden=flag(|model| !model.shows_past() || shows_other_run(model))>"its past"</small> })}
                     {branched_from.map(|text| view! { <small>{text}</small> })}
                     {is_ablated.then(|| view! { <small class="ablated">"rule off"</small> })}
                     {is_altered.then(|| view! { <small class="ablated">"altered"</small> })}
@@ -108,14 +110,14 @@ fn run(run: RunSummary) -> widgets::Item {
 }
 
 /// Reports whether another run than the live one is shown.
-fn shows_other_run(app: &App) -> bool {
-    app.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE)
+fn shows_other_run(model: &Model) -> bool {
+    model.shown().moment.as_ref().is_some_and(|moment| moment.run != LIVE)
 }
 
 /// The actions on the shown branch. While the live run is shown, the buttons are disabled but stay in place.
 #[component]
 fn Branch() -> impl IntoView {
-    let is_live = || flag(|app| !shows_other_run(app));
+    let is_live = || flag(|model| !shows_other_run(model));
     // The run that the shown run branched from.
     let parent = |panel: &Panel| {
         panel
@@ -128,21 +130,21 @@ fn Branch() -> impl IntoView {
     };
     let is_compared = move |panel: &Panel| panel.comparison.as_ref().map(|comparison| comparison.run) == parent(panel);
     let compare = act(move || {
-        let app = app();
+        let model = model();
         let (parent, is_compared) = {
-            let panel = app.panel.borrow();
+            let panel = model.panel();
             (parent(&panel), is_compared(&panel))
         };
         if !is_compared {
-            app.signals.side_tab.set(SideTab::Inside);
+            send(Command::ShowTab(SideTab::Inside));
         }
-        app.request(Request::Compare(parent.filter(|_| !is_compared)));
+        send(Request::Compare(parent.filter(|_| !is_compared)));
     });
     let delete = act(|| {
-        let app = app();
-        let run = app.shown().moment.as_ref().map(|moment| moment.run);
+        let model = model();
+        let run = model.shown().moment.as_ref().map(|moment| moment.run);
         if let Some(run) = run.filter(|run| *run != LIVE) {
-            app.request(Request::Delete(run));
+            send(Request::Delete(run));
         }
     });
     view! {

@@ -8,7 +8,7 @@ use raft_core::NodeId;
 use web_sys::Event;
 
 use super::transport::Transport;
-use crate::control::app::app;
+use crate::shell::host::{model, send};
 use crate::state::panel::Panel;
 use crate::views::common::field;
 use crate::views::common::widgets::{self, item, panel_flag, panel_list, panel_text, pressed, request};
@@ -64,13 +64,13 @@ pub(crate) fn Toolbar() -> impl IntoView {
         </div>
         <Axis />
         <details class="filters"><summary>"Filter"</summary><div class="files-menu"><Filters /></div></details>
-        {field::search(search, Box::new(|text| app().request(Request::View(ViewRequest::Search(text)))))}
+        {field::search(search, Box::new(|text| send(Request::View(ViewRequest::Search(text)))))}
     }
 }
 
 /// Starts or stops to follow the present.
 fn follow() -> Request {
-    if app().panel.borrow().timeline.follows {
+    if model().panel().timeline.follows {
         Request::View(ViewRequest::Stay)
     } else {
         key("End")
@@ -105,7 +105,7 @@ fn Axis() -> impl IntoView {
     let lay_out = widgets::on(|event: Event| {
         let chosen = event_target_value(&event);
         if let Some((_, _, mode)) = AXES.iter().find(|(name, ..)| *name == chosen) {
-            app().request(Request::View(ViewRequest::Axis(*mode)));
+            send(Request::View(ViewRequest::Axis(*mode)));
         }
     });
     let axis = |panel: &Panel| {
@@ -123,7 +123,7 @@ fn Axis() -> impl IntoView {
 fn Filters() -> impl IntoView {
     let client = |event: Event| {
         let client = event_target_value(&event).parse().ok();
-        app().request(Request::View(ViewRequest::Client(client)));
+        send(Request::View(ViewRequest::Client(client)));
     };
     let shown_client = |panel: &Panel| {
         panel
@@ -137,7 +137,7 @@ fn Filters() -> impl IntoView {
             (*name).to_owned(),
             move |panel| !*of(&mut panel.timeline.hidden.clone()),
             move |shown| {
-                let mut hidden = app().panel.borrow().timeline.hidden;
+                let mut hidden = model().panel().timeline.hidden;
                 *of(&mut hidden) = !shown;
                 ViewRequest::Hide(hidden)
             },
@@ -163,7 +163,7 @@ fn tick(
     is_on: impl Fn(&Panel) -> bool + Send + 'static,
     does: impl Fn(bool) -> ViewRequest + 'static,
 ) -> AnyView {
-    let changed = widgets::on(move |event: Event| app().request(Request::View(does(event_target_checked(&event)))));
+    let changed = widgets::on(move |event: Event| send(Request::View(does(event_target_checked(&event)))));
     view! { <label><input type="checkbox" prop:checked=panel_flag(is_on) on:change=changed /> " " {label}</label> }
         .into_any()
 }

@@ -7,16 +7,18 @@ use node::clock::{RATE_MAX, RATE_MIN};
 use page_protocol::Request;
 use web_sys::HtmlInputElement;
 
-use crate::control::app::{App, STEP, app};
-use crate::control::browser;
+use crate::model::player::PlayerCommand;
+use crate::model::{Command, Model, STEP};
+use crate::shell::browser;
+use crate::shell::host::{model, send, settings_with};
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
-use crate::state::stage::player::Command;
 use crate::views::common::widgets::{self, act, clock, text};
 
 /// The left part of the tools above the timeline.
 #[component]
 pub(crate) fn Transport() -> impl IntoView {
-    let settings = app().signals.settings;
+    let settings = signals().settings;
     let slider = NodeRef::<Input>::new();
     let chosen_rate =
         move |slider: &HtmlInputElement| browser::number(&slider.value()).map(|power| snapped(Math::pow(10.0, power)));
@@ -28,47 +30,47 @@ pub(crate) fn Transport() -> impl IntoView {
             slider.set_value(&Math::log10(rate).to_string());
         }
     });
-    let rate = |app: &App| rate_text(app.signals.settings.get().rate);
-    let run = act(|| app().command(Command::RunOrStopClock));
+    let rate = |model: &Model| rate_text(model.settings().rate);
+    let run = act(|| send(PlayerCommand::RunOrStopClock));
     let step = act(|| {
-        let app = app();
-        if app.shows_past() {
-            app.request(Request::Step { later: true });
+        let model = model();
+        if model.shows_past() {
+            send(Request::Step { later: true });
         } else {
-            app.step_time();
+            send(Command::StepTime);
         }
     });
     view! {
-        <button id="play-button" class=text(|app| if app.shown_time_runs() { "" } else { "on" }.to_owned())
-            aria-label=text(|app| if app.shown_time_runs() { "Pause" } else { "Play" }.to_owned())
+        <button id="play-button" class=text(|model| if model.shown_time_runs() { "" } else { "on" }.to_owned())
+            aria-label=text(|model| if model.shown_time_runs() { "Pause" } else { "Play" }.to_owned())
             title="Stop time, or let it run (Space)" on:click=run>
-            {text(|app| if app.shown_time_runs() { "❚❚" } else { "▶" }.to_owned())}
+            {text(|model| if model.shown_time_runs() { "❚❚" } else { "▶" }.to_owned())}
         </button>
         <button aria-label="Step" title=format!("Let {} ms of time pass, then stop (G); in the past, go to the next event", STEP.0 / 1_000)
             on:click=step>"▶|"</button>
         <output class="num time" aria-label="Instant that is shown">{text(shown_time)}</output>
         <label class="stat speed">"speed"
             <input node_ref=slider type="range" min="-3" max="1" step="0.01" aria-label="Speed"
-                aria-valuetext=text(move |app| format!("{} times", rate(app)))
+                aria-valuetext=text(move |model| format!("{} times", rate(model)))
                 on:input=widgets::on(move |_| {
                     if let Some(rate) = slider.get_untracked().and_then(|slider| chosen_rate(&slider)) {
-                        app().set_rate(rate);
+                        send(Command::ChangeSettings(settings_with(|settings| settings.rate = rate)));
                     }
                 }) />
             {kept}
         </label>
-        <button class="num speed-value" title="Back to real time (0)" on:click=act(|| app().set_rate(1.0))>
-            {text(move |app| format!("{} ×", rate(app)))}
+        <button class="num speed-value" title="Back to real time (0)" on:click=act(|| send(Command::ChangeSettings(settings_with(|settings| settings.rate = 1.0))))>
+            {text(move |model| format!("{} ×", rate(model)))}
         </button>
     }
 }
 
-fn shown_time(app: &App) -> String {
+fn shown_time(model: &Model) -> String {
     // An idle page renews its texts only when the recorder reports.
-    if app.is_unfolded(Part::Timeline) {
-        app.signals.panel.track();
+    if model.is_unfolded(Part::Timeline) {
+        signals().panel.track();
     }
-    clock(app.shown_at())
+    clock(model.shown_at())
 }
 
 /// Rounds a speed to two digits. A slider cannot aim more precisely.

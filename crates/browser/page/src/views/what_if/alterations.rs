@@ -7,9 +7,11 @@ use raft_core::{LogIndex, NodeId, Standing};
 use trace::{Alteration, SimulatedFault, UserAction};
 use web_sys::Event;
 
-use crate::control::app::app;
-use crate::control::browser;
-use crate::state::stage::player::Command;
+use crate::model::Command;
+use crate::model::player::PlayerCommand;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::what_if::alterations::{Choice, Offer, consequence};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, act, item, text};
@@ -35,10 +37,10 @@ fn opening() -> Opening {
 
 /// Opens the dialog. The shown instant stays meanwhile, so that the branch starts from the values in the dialog.
 pub(crate) fn open(node: NodeId) {
-    let app = app();
-    opening().returns.set(!app.shows_past());
-    if app.shown_run() == LIVE || app.slowed().is_some() || app.player().is_gliding() {
-        app.command(Command::LookAt(app.shown_run(), app.shown_at()));
+    let model = model();
+    opening().returns.set(!model.shows_past());
+    if model.shown_run() == LIVE || model.slowed().is_some() || model.is_gliding() {
+        send(PlayerCommand::LookAt(model.shown_run(), model.shown_at()));
     }
     opening().node.set(Some(node));
     dialog::open(DIALOG);
@@ -48,7 +50,7 @@ fn alter(alteration: Alteration) {
     opening().returns.set(false);
     dialog::close(DIALOG);
     gallery::close();
-    app().act(UserAction::Simulate(SimulatedFault::Alter(alteration)));
+    send(UserAction::Simulate(SimulatedFault::Alter(alteration)));
 }
 
 /// The dialog. Mount it before any other use of this module, because its owner keeps the state.
@@ -56,14 +58,14 @@ fn alter(alteration: Alteration) {
 pub(crate) fn AlterDialog() -> impl IntoView {
     let Opening { node, returns } = opening();
     let offer = Memo::new(move |_| {
-        let (app, node) = (app(), node.get()?);
-        app.signals.version.track();
-        app.shows_past().then(|| Offer::at(&app.shown(), node))
+        let (model, node) = (model(), node.get()?);
+        signals().version.track();
+        model.shows_past().then(|| Offer::at(model.shown(), node))
     });
     let closed = widgets::on(move |_: Event| {
         node.set(None);
         if returns.get_untracked() {
-            app().command(Command::ShowPresent);
+            send(PlayerCommand::ShowPresent);
         }
     });
     view! {
@@ -89,8 +91,8 @@ fn sections(offer: Offer) -> AnyView {
     };
     let remove = act(move || {
         alter(Alteration::EarlyStepDown);
-        if let Some(leader) = leader.filter(|id| app().shown().configuration().goal(*id) == Standing::Voter) {
-            app().set_standing(leader, Standing::Outside);
+        if let Some(leader) = leader.filter(|id| model().shown().configuration().goal(*id) == Standing::Voter) {
+            send(Command::SetStanding(leader, Standing::Outside));
         }
     });
     let for_followers = Words {
@@ -193,9 +195,9 @@ pub(crate) fn AlteredNotice() -> impl IntoView {
 }
 
 fn notice(alteration: Alteration) -> AnyView {
-    let holds = text(|app| {
-        app.signals.panel.track();
-        let verdict = &app.panel.borrow().verdict;
+    let holds = text(|model| {
+        signals().panel.track();
+        let verdict = &model.panel().verdict;
         let holds = verdict.violation.is_none() && verdict.unjudged.is_none();
         if holds {
             "No guarantee is violated in this branch."

@@ -4,9 +4,10 @@ use leptos::prelude::*;
 use page_protocol::{DecisionReport, OfferedOutcome, Request};
 use web_sys::Event;
 
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::what_if::decision::Decisions;
+use crate::shell::browser;
+use crate::shell::host::send;
+use crate::shell::signals::signals;
+use crate::shell::what_if::decision::Decisions;
 use crate::state::inside::selection::SideTab;
 use crate::views::common::folding;
 use crate::views::common::widgets::{self, Flag, Text, act, clock, item, list};
@@ -32,7 +33,7 @@ pub(crate) fn WhenDecided() -> impl IntoView {
 
 /// Keeps the list of outcomes up to date while the tab is open.
 fn follow_outcomes(decisions: Decisions) {
-    let tab = app().signals.side_tab;
+    let tab = signals().side_tab;
     let is_due = RwSignal::new(true);
     Effect::new(move || {
         if tab.get() == SideTab::WhatIf && is_due.get() {
@@ -146,7 +147,7 @@ fn result(decisions: Decisions) -> AnyView {
     }));
     let show = act(move || {
         if let Some(rise) = decisions.report.with_untracked(|report| report.rise) {
-            app().request(Request::LookAt(Some(rise.to)));
+            send(Request::LookAt(Some(rise.to)));
             folding::reveal_timeline();
         }
     });

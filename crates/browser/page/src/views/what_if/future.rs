@@ -5,9 +5,10 @@ use page_protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, Future
 use raft_core::Instant;
 use web_sys::{Event, KeyboardEvent};
 
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::what_if::fault_search::Searches;
+use crate::shell::browser;
+use crate::shell::host::send;
+use crate::shell::signals::signals;
+use crate::shell::what_if::fault_search::Searches;
 use crate::state::rules::exhaustive::effort;
 use crate::state::what_if::fault_search::{self, AllStates, GOALS, Inquiry};
 use crate::views::common::widgets::{self, Text, act, clock, item, list, pressed};
@@ -53,7 +54,7 @@ pub(crate) fn AskTheFuture() -> impl IntoView {
 }
 
 fn goals() -> Vec<(String, String)> {
-    fault_search::goals(app().signals.shown_members.get())
+    fault_search::goals(signals().shown_members.get())
 }
 
 fn name_of(goal: &str) -> Option<String> {
@@ -201,7 +202,7 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
     let open = found.map(|found| {
         let branch = found.branch.clone();
         let open = act(move || {
-            app().request(Request::OpenFuture(branch.clone()));
+            send(Request::OpenFuture(branch.clone()));
         });
         view! { <button class="future-main" data-do="open future" on:click=open>"Open as a branch"</button> }
     });

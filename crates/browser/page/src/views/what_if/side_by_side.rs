@@ -10,14 +10,17 @@ use story::requests::{EpisodeRequest, Pair, Passage, Still};
 use story::what_if::Change;
 use web_sys::KeyboardEvent;
 
-use crate::control::app::{App, app};
-use crate::control::browser::{self, site_files};
-use crate::control::language::translated;
-use crate::control::what_if::episodes::ask;
+use crate::model::player::{Comparison, PlayerCommand};
+use crate::model::{Command, Model};
+use crate::shell::browser::{self, site_files};
+use crate::shell::frames;
+use crate::shell::host::{model, notify, report, send};
+use crate::shell::language::translated;
+use crate::shell::signals::signals;
+use crate::shell::what_if::episodes::ask;
 use crate::state::folds::Part;
 use crate::state::inside::selection::SideTab;
 use crate::state::rules;
-use crate::state::stage::player::{Command, Comparison};
 use crate::views::asking::what_if_button;
 use crate::views::common::dialog;
 use crate::views::common::screen::Slide;
@@ -96,7 +99,7 @@ struct Sides {
 thread_local! {
     static SIDES: Sides = Sides {
         subject: RwSignal::default(),
-        step: Memo::new(|_| { app().signals.version.track(); comparison().step }),
+        step: Memo::new(|_| { signals().version.track(); comparison().step }),
         frame: Trigger::default(),
     };
 }
@@ -106,11 +109,11 @@ fn sides() -> Sides {
 }
 
 fn comparison() -> Comparison {
-    app().player().comparison().unwrap_or_default()
+    model().comparison().unwrap_or_default()
 }
 
-fn command(command: Command) {
-    app().command(command);
+fn command(command: PlayerCommand) {
+    send(command);
 }
 
 /// Returns the question of a change. That about a rule has the rule's title in the page's language.
@@ -135,19 +138,16 @@ pub(crate) async fn open(passage: Passage, change: Change) {
     match ask(&EpisodeRequest::Compare(passage.clone(), change)).await {
         Ok(pair) => {
             let question = question(change).await;
-            let (app, subject) = (
-                app(),
-                Subject {
-                    passage,
-                    change,
-                    question,
-                    pair,
-                },
-            );
-            let tempo = Some(app.signals.tempo.get_untracked())
+            let subject = Subject {
+                passage,
+                change,
+                question,
+                pair,
+            };
+            let tempo = Some(signals().tempo.get_untracked())
                 .filter(|tempo| *tempo != Tempo::Full)
                 .unwrap_or(Tempo::Reading);
-            app.command(Command::Compare(
+            send(PlayerCommand::Compare(
                 (0..subject.last_step())
                     .map(|step| subject.wait_ms(step, tempo))
                     .collect(),
@@ -155,7 +155,7 @@ pub(crate) async fn open(passage: Passage, change: Change) {
             sides().subject.set(Some(subject));
             dialog::open(DIALOG);
         }
-        Err(why) => app().notify(why),
+        Err(why) => notify(why),
     }
 }
 
@@ -170,7 +170,7 @@ impl Sides {
 
     /// Draws both stages, or closes the dialog if the player has gone elsewhere.
     fn draw(self) {
-        if app().player().comparison().is_some() {
+        if model().comparison().is_some() {
             self.frame.notify();
         } else if self.subject.read_untracked().is_some() {
             dialog::close(DIALOG);
@@ -212,13 +212,13 @@ impl Sides {
             return;
         };
         close();
-        app().player().stop();
-        app().report(ask(&EpisodeRequest::Continue(passage, change)).await);
+        send(Command::StopPlaying);
+        report(ask(&EpisodeRequest::Continue(passage, change)).await);
     }
 
     fn copy_link(self) {
         if comparison().is_playing {
-            command(Command::PlayOrPause);
+            command(PlayerCommand::PlayOrPause);
         }
         if let Some(Subject {
             passage,
@@ -271,8 +271,8 @@ fn on_frame(draw: Box<dyn Fn()>) {
 /// Returns to the stage.
 fn close() {
     dialog::close(DIALOG);
-    if !app().is_unfolded(Part::Tools) {
-        app().signals.side_tab.set(SideTab::Story);
+    if !model().is_unfolded(Part::Tools) {
+        send(Command::ShowTab(SideTab::Story));
         browser::focus(".cluster [data-do=what-if]");
     }
 }
@@ -280,18 +280,17 @@ fn close() {
 /// Plays the what-if of a link as soon as its run is shown.
 fn follow_links() {
     let shown = Memo::new(|_| {
-        app().signals.version.track();
-        app().shown_run()
+        signals().version.track();
+        model().shown_run()
     });
     Effect::new(move || {
-        let awaits = app().signals.awaits_what_if;
-        if shown.get() != LIVE && awaits.get_untracked() {
-            awaits.set(false);
+        if shown.get() != LIVE && model().awaits_what_if() {
+            send(Command::BeginSharedWhatIf);
             browser::spawn(async {
                 match ask(&EpisodeRequest::Linked).await {
                     Ok(Some((passage, change))) => open(passage, change).await,
                     Ok(None) => {}
-                    Err(why) => app().notify(why),
+                    Err(why) => notify(why),
                 }
             });
         }
@@ -302,7 +301,7 @@ fn follow_links() {
 #[component]
 pub(crate) fn SideBySide() -> impl IntoView {
     let sides = sides();
-    app().on_frame(move || sides.draw());
+    frames::on_frame(move || sides.draw());
     follow_links();
     let ending = list(Box::new(move || {
         let lines =
@@ -321,17 +320,17 @@ pub(crate) fn SideBySide() -> impl IntoView {
         .to_owned()
     });
     let key = widgets::on(move |event: KeyboardEvent| match event.key().as_str() {
-        "ArrowLeft" => command(Command::Previous),
-        "ArrowRight" => command(Command::Next),
+        "ArrowLeft" => command(PlayerCommand::Previous),
+        "ArrowRight" => command(PlayerCommand::Next),
         _ => {}
     });
     let closed = widgets::on(move |_: web_sys::Event| {
-        let app = app();
-        if app.player().comparison().is_some() {
-            app.player().stop();
+        let model = model();
+        if model.comparison().is_some() {
+            send(Command::StopPlaying);
         }
         sides.subject.set(None);
-        app.touch();
+        frames::touch();
     });
     let another = act(|| {
         dialog::close(DIALOG);
@@ -343,38 +342,38 @@ pub(crate) fn SideBySide() -> impl IntoView {
         let rule = untrack(|| sides.look(Subject::dared_rule));
         close();
         match rule {
-            Some(rule) if !app().shows_dare() => app().open_dare(rule),
-            _ => app().open_next_dare(rule),
+            Some(rule) if !model().shows_dare() => send(Command::OpenDare(rule)),
+            _ => send(Command::OpenNextDare { except: rule }),
         }
     });
-    let can_tie = move |app: &App| {
-        sides.look(|it| matches!(it.change, Change::Tie(..))) && !app.shows_past() && app.can_split_vote()
+    let can_tie = move |model: &Model| {
+        sides.look(|it| matches!(it.change, Change::Tie(..))) && !model.shows_past() && model.can_split_vote()
     };
     let tie = act(|| {
         close();
-        app().player().stop();
-        app().split_vote();
+        send(Command::StopPlaying);
+        send(Command::SplitVote);
     });
     // A link ends with something to try.
-    let invites = flag(move |app| app.shared_run().is_some() && !app.shows_dare() && sides.is_at_end());
+    let invites = flag(move |model| model.shared_run().is_some() && !model.shows_dare() && sides.is_at_end());
     view! {
         <dialog id=DIALOG aria-label="What if…" data-invites=invites on:keydown=key on:close=closed>
             <IntroductionLine />{sides.side(0)}{sides.side(1)}
             <p class="pair-ending" role="status">{ending}</p>
             <div class="pair-controls">
-                <button data-do="pair-back" aria-label="Previous sentence" on:click=act(|| command(Command::Previous))>"‹"</button>
-                <button data-do="pair-pause" autofocus on:click=act(|| command(Command::PlayOrPause))>{pause_name}</button>
-                <button data-do="pair-next" aria-label="Next sentence" on:click=act(|| command(Command::Next))>"›"</button>
+                <button data-do="pair-back" aria-label="Previous sentence" on:click=act(|| command(PlayerCommand::Previous))>"‹"</button>
+                <button data-do="pair-pause" autofocus on:click=act(|| command(PlayerCommand::PlayOrPause))>{pause_name}</button>
+                <button data-do="pair-next" aria-label="Next sentence" on:click=act(|| command(PlayerCommand::Next))>"›"</button>
                 <span>{text(move |_| format!("{} / {}", sides.step.get() + 1, sides.look(Subject::last_step) + 1))}</span>
-                <button data-do="pair-skip" on:click=act(|| command(Command::Skip))>"Skip"</button>
+                <button data-do="pair-skip" on:click=act(|| command(PlayerCommand::Skip))>"Skip"</button>
             </div>
             <div class="pair-controls">
                 <button data-do="pair-dare" hidden=flag(move |_| !is_dare()) on:click=dare>
-                    {text(|app| if app.shows_dare() { "Next rule" } else { "Try it yourself" }.to_owned())}
+                    {text(|model| if model.shows_dare() { "Next rule" } else { "Try it yourself" }.to_owned())}
                 </button>
-                <button data-do="pair-tie" hidden=flag(move |app| !can_tie(app)) title="Use the paper’s Raft in your own cluster, and fire all timers at once"
+                <button data-do="pair-tie" hidden=flag(move |model| !can_tie(model)) title="Use the paper’s Raft in your own cluster, and fire all timers at once"
                     on:click=tie>"Try it live"</button>
-                <button data-do="pair-another" hidden=flag(move |app| is_dare() || can_tie(app)) on:click=another>"Another what-if"</button>
+                <button data-do="pair-another" hidden=flag(move |model| is_dare() || can_tie(model)) on:click=another>"Another what-if"</button>
                 <button data-do="pair-go-on" hidden=flag(move |_| is_dare()) title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(sides.go_on()))>"Go on here"</button>
                 <button data-do="pair-link" on:click=act(move || sides.copy_link())>"Copy link"</button>
             </div>

@@ -7,7 +7,8 @@ use raft_core::NodeId;
 use super::alterations;
 use super::decision::WhenDecided;
 use super::future::AskTheFuture;
-use crate::control::app::app;
+use crate::shell::host::{model, send};
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::inside::selection::Selection;
 use crate::state::panel::Panel;
@@ -17,9 +18,9 @@ use crate::views::common::widgets::{self, Flag, act, panel_flag, panel_text};
 /// All four tools.
 #[component]
 pub(super) fn Tools() -> impl IntoView {
-    let is_open: Flag = Box::new(|| app().signals.unfolded.get().has(Part::Tools));
+    let is_open: Flag = Box::new(|| signals().unfolded.get().has(Part::Tools));
     let alter = act(|| {
-        alterations::open(match app().signals.selected.get_untracked() {
+        alterations::open(match signals().selected.get_untracked() {
             Selection::Node(id) => id,
             _ => NodeId::NOBODY,
         })
@@ -54,8 +55,8 @@ fn shows_twin(panel: &Panel) -> bool {
 fn WithAndWithout() -> impl IntoView {
     let compare = act(|| {
         folding::reveal_timeline();
-        let closes = shows_twin(&app().panel.borrow());
-        app().request(if closes {
+        let closes = shows_twin(model().panel());
+        send(if closes {
             Request::Compare(None)
         } else {
             Request::WithAndWithout

@@ -8,10 +8,11 @@ use story::what_if::Change;
 use trace::rules::title;
 
 use super::side_by_side;
-use crate::control::app::app;
-use crate::control::browser::{self, clipboard};
-use crate::control::learn::learning::learning;
-use crate::control::what_if::episodes::Episodes;
+use crate::model::Command;
+use crate::shell::browser::{self, clipboard};
+use crate::shell::host::{notify, report, send};
+use crate::shell::learn::learning::learning;
+use crate::shell::what_if::episodes::Episodes;
 use crate::views::common::widgets::act;
 use crate::views::share::episode_link;
 
@@ -19,10 +20,10 @@ use crate::views::share::episode_link;
 /// the rule, because a card can show several.
 pub(crate) fn button(rule: Rule) -> AnyView {
     if dare_without(rule).is_some() {
-        view! { <button data-do="take-rule" on:click=act(move || app().open_dare(rule))>{format!("Take away the rule “{}”", title(rule))}</button> }
+        view! { <button data-do="take-rule" on:click=act(move || send(Command::OpenDare(rule)))>{format!("Take away the rule “{}”", title(rule))}</button> }
             .into_any()
     } else {
-        let play = act(move || browser::spawn(async move { app().report(play_without(rule).await) }));
+        let play = act(move || browser::spawn(async move { report(play_without(rule).await) }));
         view! { <button data-do="without-rule" aria-haspopup="dialog" on:click=play>{Change::Without(rule).question(&|rule| title(rule).to_owned())}</button> }.into_any()
     }
 }
@@ -59,7 +60,7 @@ pub(crate) fn copy_dare_link() {
 
 async fn moves_of_dare() -> Option<(Passage, Change)> {
     let dare = (learning().lesson).with_untracked(|view| view.as_ref()?.dare().cloned())?;
-    let episodes = Episodes::of_shown_run().await.map_err(|why| app().notify(why)).ok()?;
+    let episodes = Episodes::of_shown_run().await.map_err(|why| notify(why)).ok()?;
     let passage = Passage::after(episodes.run, &episodes.all, dare.began, dare.stands_at)?;
     Some((passage, Change::With(dare.rule)))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use page::state::stage::live_story::Input;
+use page::state::stage::live_story::StoryInput;
 use raft_core::{Duration, Feature, Features, NodeId, Timing};
 use story::journal::{Action, ActionId, Author, Record};
 use story::{Act, Claim, Episode, Headline, Suggestion, headline};
@@ -131,7 +131,7 @@ fn an_episode_waits_for_its_call_while_earlier_ones_are_answered() {
                 Record::Begun(id, 9, action.call().unwrap().clone()),
                 Record::Client(9, ClientEvent::Returned(Ok(ftqueue::Answer::Pushed))),
             ] {
-                stage.live.take(now, Input::Record(record));
+                stage.live.take(now, StoryInput::Record(record));
             }
             stage.live.teller.tell_before(now + Duration(1));
             assert!(stage.story().is_open(), "after {turn} answers");
@@ -234,7 +234,7 @@ fn the_headline_counts_rivals_and_says_when_only_a_missing_rule_lets_a_node_lead
 fn an_episode_waits_for_its_call_while_a_busy_page_creates_the_queue() {
     with_an_item(1, |stage, _| {
         let [act] = push(7);
-        stage.live.take(stage.world.now(), Input::Act(Author::Person, act));
+        stage.live.take(stage.world.now(), StoryInput::Act(Author::Person, act));
         stage.live.end_gesture();
         stage.run(Duration(10 * REST.0));
         assert!(stage.story().is_open());

@@ -4,7 +4,7 @@
 use ftqueue::{Label, Operation, QueueId, Write};
 use node::codec::decode;
 use page::state::settings::Settings;
-use page::state::stage::live_story::Input;
+use page::state::stage::live_story::StoryInput;
 use page::state::stage::queue_items::shown_queue;
 use page_protocol::{LIVE, RunId, ToRecorder};
 use raft_core::{Duration, Feature, Features, Instant};
@@ -63,7 +63,7 @@ fn click(stage: &mut Stage, dice: &mut Dice) {
             stage.set_features(Features::default().with(Feature::PreVote, dice.below(2) == 0));
             stage
                 .live
-                .take(stage.page_now(), Input::Record(Record::Queue(QueueName::Id(qid))));
+                .take(stage.page_now(), StoryInput::Record(Record::Queue(QueueName::Id(qid))));
             vec![Act::Set(Setting::Extensions)]
         }
         _ => dice.gesture(&stage.cluster).unwrap_or_default(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use netem::LinkSettings;
 use node::client::Failure;
 use node::protocol::{LogPatch, NodeEvent, Recovery, Report, Storage};
-use page::state::stage::live_story::{Input, LiveStory};
+use page::state::stage::live_story::{LiveStory, Restart, StoryInput};
 use raft_core::{Duration, Features, Instant, NodeId, Options, Timing};
 use sim::{FaultSpec, Scenario, World};
 use story::cluster::Cluster;
@@ -158,7 +158,7 @@ impl<'a> Stage<'a> {
             {
                 // The node refuses to start, or a planned fault crashes it in its next step.
                 self.live
-                    .take(self.page_now(), Input::Act(Author::Page, Act::Crash(id)));
+                    .take(self.page_now(), StoryInput::Act(Author::Page, Act::Crash(id)));
             }
         }
         self.live.end_gesture();
@@ -172,7 +172,7 @@ impl<'a> Stage<'a> {
         let id = match action {
             Act::Call(_) if !self.has_free_client() => return,
             Act::Recover => {
-                self.start_anew(now, true);
+                self.start_anew(now, Restart::Recovery);
                 ActionId(0)
             }
             _ => self.live.act(
@@ -315,7 +315,7 @@ impl<'a> Stage<'a> {
             match event.what {
                 RunEventKind::FaultBegan { fault, .. } if is_rollback(fault) => self.rollback = Some(fault),
                 RunEventKind::FaultEnded { fault } if self.rollback == Some(fault) => {
-                    self.start_anew(self.scenario.faults[fault].at, false);
+                    self.start_anew(self.scenario.faults[fault].at, Restart::Rollback);
                 }
                 _ => {}
             }
@@ -339,8 +339,10 @@ impl<'a> Stage<'a> {
                     self.client_events
                         .push((self.page_now(), client, ClientEvent::Invoked(operation.clone())));
                     if let Some(id) = self.submitting {
-                        self.live
-                            .take(self.page_now(), Input::Record(Record::Begun(id, client, operation)));
+                        self.live.take(
+                            self.page_now(),
+                            StoryInput::Record(Record::Begun(id, client, operation)),
+                        );
                     }
                     self.confined.insert(client, self.submitting.and(self.beside));
                     self.busy.insert(client, (call, self.submitting.take()));
@@ -390,7 +392,7 @@ impl<'a> Stage<'a> {
         self.client_events.push((self.page_now(), client, event.clone()));
         if is_new && let Some((_, Some(_))) = self.busy.get(&client) {
             self.live
-                .take(self.page_now(), Input::Record(Record::Client(client, event)));
+                .take(self.page_now(), StoryInput::Record(Record::Client(client, event)));
         }
     }
 
@@ -421,7 +423,7 @@ impl<'a> Stage<'a> {
             _ => None,
         };
         if let Some(act) = by_fault {
-            self.live.take(page_now, Input::Act(Author::Page, act));
+            self.live.take(page_now, StoryInput::Act(Author::Page, act));
             self.live.end_gesture();
         }
         self.changed = now;
@@ -451,7 +453,7 @@ impl<'a> Stage<'a> {
                 dropped_bytes: 0,
                 wall_ms: 0.0,
             };
-            self.live.take(page_now, Input::Booting(id));
+            self.live.take(page_now, StoryInput::Booting(id));
             self.cluster.starting(id, 0);
             self.cluster.booted(id, storage, recovery.unwrap_or(resumed));
         }
@@ -486,7 +488,7 @@ impl<'a> Stage<'a> {
         for (&id, reports) in &mut self.reports {
             while let Some((_, report)) = reports.pop_front_if(|(due, _)| *due <= now) {
                 self.witnessed = self.witnessed.max(report.now);
-                self.live.take(now, Input::Report(id, Box::new(report.clone())));
+                self.live.take(now, StoryInput::Report(id, Box::new(report.clone())));
                 self.cluster.report(id, report);
                 has_any = true;
             }
@@ -495,9 +497,9 @@ impl<'a> Stage<'a> {
     }
 
     /// Forgets the nodes and the calls, and all that was told or committed after `to`.
-    fn start_anew(&mut self, to: Instant, is_recovery: bool) {
+    fn start_anew(&mut self, to: Instant, reason: Restart) {
         let now = self.world.now();
-        self.live.take(to, Input::Resumed(is_recovery));
+        self.live.take(to, StoryInput::Resumed(reason));
         self.note_setup();
         self.checked
             .values_mut()
@@ -521,7 +523,7 @@ impl<'a> Stage<'a> {
         for (&id, reports) in &self.reports {
             self.live.take(
                 now,
-                Input::Reported(id, reports.front().map_or(now, |(_, report)| report.now)),
+                StoryInput::Reported(id, reports.front().map_or(now, |(_, report)| report.now)),
             );
         }
         if self.live.tell(now) {

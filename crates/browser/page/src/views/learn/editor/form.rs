@@ -5,8 +5,9 @@ use page_protocol::{AnswerKind, Area, DraftStep, Sentence, TeachRequest, Truth};
 use raft_core::NodeId;
 use web_sys::Event;
 
-use crate::control::app::app;
-use crate::control::learn::teaching::editor;
+use crate::shell::learn::own_lessons;
+use crate::shell::learn::teaching::editor;
+use crate::shell::signals::signals;
 use crate::state::inside::selection::Selection;
 use crate::state::learn::step_form::StepForm;
 use crate::views::common::widgets::{self, Flag, Text, act, clock, flag, item, list, pressed};
@@ -41,28 +42,29 @@ type Handler = Box<dyn FnMut(Event)>;
 pub(super) fn form() -> impl IntoView {
     let StepForm { step, findings, .. } = current();
     let anchor = step.anchor;
-    let is_shown = flag(move |app| {
-        app.shown()
+    let is_shown = flag(move |model| {
+        model
+            .shown()
             .moment
             .as_ref()
             .is_some_and(|moment| (moment.at, moment.hash) == anchor)
     });
     let save = act(|| match current().added_to(editor().draft.get_untracked()) {
-        Ok(draft) => app().teach(TeachRequest::Check(draft)),
+        Ok(draft) => own_lessons::teach(TeachRequest::Check(draft)),
         Err(why) => editor().refusal.set(why.to_owned()),
     });
     let show = act(|| {
         let (form, draft) = (current(), editor().draft.get_untracked());
         let position = form.position.unwrap_or(draft.steps.len());
         editor().awaited.set(None);
-        app().teach(TeachRequest::Show(form.placed_in(draft), position as u32));
+        own_lessons::teach(TeachRequest::Show(form.placed_in(draft), position as u32));
     });
     let conditions = sentences(&findings.sentences, &GROUPS[..2], &step.condition);
     view! {
         <div class="lesson-body">
             <div class="step-instant">
                 <button data-do="step-show" title="Show this instant" on:click=show><b>{format!("Step at {}", clock(anchor.0))}</b></button>
-                <button data-do="step-move" disabled=is_shown on:click=act(|| app().add_step())>"Move to the playhead"</button>
+                <button data-do="step-move" disabled=is_shown on:click=act(|| own_lessons::add_step())>"Move to the playhead"</button>
             </div>
             {line("step-title", "Title".to_owned(), step.title, typed(|step, text| step.title = text))}
             <label><span>"Caption"</span>
@@ -156,7 +158,7 @@ fn lit_node(id: NodeId) -> impl IntoView {
 
 fn lit_entry() -> impl IntoView {
     let toggle = act(
-        || match (current().step.lights.entry, app().signals.selected.get_untracked()) {
+        || match (current().step.lights.entry, signals().selected.get_untracked()) {
             (Some(_), _) => change(|step| step.lights.entry = None),
             (None, Selection::Entry(id, index)) => change(|step| step.lights.entry = Some((id, index))),
             _ => editor().refusal.set("Click an entry in the logs first.".to_owned()),

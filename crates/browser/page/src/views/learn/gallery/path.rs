@@ -3,10 +3,11 @@
 use leptos::prelude::*;
 use page_protocol::{About, Level};
 
-use crate::control::app::app;
-use crate::control::language::translated;
-use crate::control::learn::learning::{self, Card, learning};
-use crate::control::learn::learning_path;
+use crate::model::Command;
+use crate::shell::host::send;
+use crate::shell::language::translated;
+use crate::shell::learn::learning::{self, Card, learning};
+use crate::shell::learn::learning_path;
 use crate::state::learn::learning_path::{Outline, has_words, kind_name};
 use crate::state::learn::progress;
 use crate::views::common::widgets::{Flag, Item, act, item, list, pressed};
@@ -156,7 +157,7 @@ fn card(card: Card) -> AnyView {
 }
 
 fn opens(name: String) -> Box<dyn FnMut(web_sys::MouseEvent)> {
-    act(move || app().open_named_lesson(name.clone()))
+    act(move || send(Command::OpenNamedLesson(name.clone())))
 }
 
 /// Shows what a lesson or another card says about itself, and how far the learner has come in it.

@@ -6,12 +6,15 @@ use raft_core::{NodeId, Role};
 use story::cluster::Node;
 use trace::UserAction;
 
-use super::{awaits_goal, lesson_flag, lesson_text, paragraph, send, with_lesson};
-use crate::control::app::{App, app};
-use crate::control::browser;
-use crate::control::learn::learning;
+use super::{awaits_goal, lesson_flag, lesson_text, paragraph, sending, with_lesson};
+use crate::model::player::PlayerCommand;
+use crate::model::{Command, Model};
+use crate::shell::browser;
+use crate::shell::host::model;
+use crate::shell::host::send;
+use crate::shell::learn::learning;
+use crate::shell::signals::signals;
 use crate::state::learn::moves::{Move, moves};
-use crate::state::stage::player::Command;
 use crate::views::asking::question_views;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{Item, act, current, flag, item, list, pressed, text};
@@ -42,11 +45,11 @@ fn shown_hints(view: &LessonView) -> usize {
 
 fn move_list() -> impl IntoView {
     let all = Memo::new(|_| {
-        let app = app();
-        app.signals.story.track();
-        app.signals.version.track();
+        let model = model();
+        signals().story.track();
+        signals().version.track();
         let began = with_lesson(|view| Some(view.dare().filter(|_| !view.is_elsewhere)?.began));
-        began.map_or_else(Vec::new, |began| moves(&app.shown_story(), began, app.shown_place()))
+        began.map_or_else(Vec::new, |began| moves(model.shown_story(), began, model.shown_place()))
     });
     let line = move |(position, made): (usize, &Move)| {
         let (heading, (place, at)) = (made.heading.clone(), made.start);
@@ -65,7 +68,7 @@ fn move_list() -> impl IntoView {
             let is_shown = move || current(all).get(position).is_some_and(|made| made.is_shown);
             view! {
                 <li class=text(move |_| if is_shown() { "shown" } else { "" }.to_owned())>
-                    <button title="Show this instant" data-at=at.0.to_string() on:click=act(move || app().command(Command::GoTo(place, at)))>
+                    <button title="Show this instant" data-at=at.0.to_string() on:click=act(move || send(PlayerCommand::GoTo(place, at)))>
                         <b>{heading}</b>{turns}
                     </button>
                 </li>
@@ -77,9 +80,9 @@ fn move_list() -> impl IntoView {
 }
 
 /// Returns the nodes whose timers a person can choose from, if time waits and no node leads.
-fn waiting_nodes(app: &App) -> Vec<NodeId> {
-    let cluster = app.shown();
-    let is_due = app.dare_at_stop().is_some_and(|dare| dare.harm.is_none())
+fn waiting_nodes(model: &Model) -> Vec<NodeId> {
+    let cluster = model.shown();
+    let is_due = model.dare_at_stop().is_some_and(|dare| dare.harm.is_none())
         && cluster.nodes().all(|node| node.role() != Some(Role::Leader));
     let running = cluster.nodes().filter(|node| is_due && Node::is_up(node));
     running.map(|node| node.id).collect()
@@ -87,8 +90,8 @@ fn waiting_nodes(app: &App) -> Vec<NodeId> {
 
 fn timer_choice() -> impl IntoView {
     let nodes = Memo::new(|_| {
-        app().signals.version.track();
-        waiting_nodes(&app())
+        signals().version.track();
+        waiting_nodes(&model())
     });
     Effect::new(move || {
         if !current(nodes).is_empty() {
@@ -99,7 +102,7 @@ fn timer_choice() -> impl IntoView {
         item(id.to_string(), move || {
             view! {
                 <button data-timer=id.0.to_string() data-next="[data-do=slow-pause]" aria-label=format!("Fire the timer of {id}")
-                    on:click=act(move || app().act(UserAction::FireTimer(id)))>{id.0.to_string()}</button>
+                    on:click=act(move || send(UserAction::FireTimer(id)))>{id.0.to_string()}</button>
             }
         })
     };
@@ -132,7 +135,7 @@ pub(super) fn progress() -> impl IntoView {
             if is_done { "done" } else { "" }.to_owned()
         });
         let is_open = lesson_text(move |view| pressed(view.dare().is_some_and(|dare| dare.rule == rule)));
-        view! { <button class=class aria-label=format!("Rule {number}") aria-current=is_open on:click=act(move || app().open_dare(rule))></button> }
+        view! { <button class=class aria-label=format!("Rule {number}") aria-current=is_open on:click=act(move || send(Command::OpenDare(rule)))></button> }
     });
     let count = text(move |_| {
         let count = current(done).into_iter().filter(|is_done| *is_done).count();
@@ -164,26 +167,30 @@ pub(super) fn DareFoot() -> impl IntoView {
         HINTS.with(|hints| hints.set(next));
         browser::after(0, show_end_of_text);
     });
-    let next = act(|| app().open_next_dare(untrack(|| with_lesson(|view| Some(view.dare()?.rule)))));
+    let next = act(|| {
+        send(Command::OpenNextDare {
+            except: untrack(|| with_lesson(|view| Some(view.dare()?.rule))),
+        })
+    });
     view! {
         <div class="lesson-foot dare-foot" hidden=lesson_flag(|view| view.dare().is_none())>
             // In a narrow window, the queue is far below the ring.
             <button data-do="dare-push" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
-                on:click=act(queue_box::push)>{Source::Page.text(queue_box::push_label)}</button>
+                on:click=act(|| send(Command::Push))>{Source::Page.text(queue_box::push_label)}</button>
             <button data-do="dare-undo" hidden=lesson_flag(move |view| view.is_elsewhere || is_won(view) && is_solution(view)) aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
-                data-next="[data-do=dare-compare]" on:click=send(LearnRequest::Undo)>"Undo"</button>
+                data-next="[data-do=dare-compare]" on:click=sending(LearnRequest::Undo)>"Undo"</button>
             <button data-do="dare-hint" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
                 data-next="[data-do=dare-compare]" on:click=hint>"Hint"</button>
             <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
-                on:click=send(LearnRequest::ShowSolution)>"Show me"</button>
+                on:click=sending(LearnRequest::ShowSolution)>"Show me"</button>
             <button data-do="dare-compare" class="on" aria-haspopup="dialog" hidden=lesson_flag(move |view| !has_ended(view))
                 on:click=act(|| question_views::call(|views| (views.compare_dare)()))>"The same moves with the rule"</button>
             <button data-do="dare-link" hidden=lesson_flag(move |view| !has_ended(view))
                 on:click=act(|| question_views::call(|views| (views.copy_dare_link)()))>"Copy link"</button>
             <button data-do="dare-try" hidden=lesson_flag(move |view| !has_ended(view) || !is_solution(view)) data-next="[data-do=dare-hint]"
-                on:click=send(LearnRequest::Restart)>"Try it yourself"</button>
+                on:click=sending(LearnRequest::Restart)>"Try it yourself"</button>
             <button data-do="dare-next" hidden=lesson_flag(move |view| !has_ended(view) || is_solution(view)) on:click=next>"Next rule"</button>
-            <button data-do="dare-return" class="on" hidden=lesson_flag(|view| !view.is_elsewhere) on:click=send(LearnRequest::Go(0))>"Return to step"</button>
+            <button data-do="dare-return" class="on" hidden=lesson_flag(|view| !view.is_elsewhere) on:click=sending(LearnRequest::Go(0))>"Return to step"</button>
         </div>
     }
 }

@@ -5,7 +5,7 @@ use std::cell::Cell;
 
 use web_sys::MouseEvent;
 
-use crate::control::browser;
+use crate::shell::browser;
 use crate::views::ring::is_within;
 
 /// Drops the second click from now on, before any other handler receives it.

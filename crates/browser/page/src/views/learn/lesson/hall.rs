@@ -4,8 +4,8 @@ use leptos::prelude::*;
 use web_sys::KeyboardEvent;
 
 use super::{go_on, turn};
-use crate::control::learn::learning::learning;
-use crate::control::{browser, stored_settings};
+use crate::shell::learn::learning::learning;
+use crate::shell::{browser, stored_settings};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{act, pressed};
 use crate::views::ring::is_within;

@@ -6,9 +6,11 @@ use leptos::prelude::*;
 use page_protocol::{Area, LessonView, Lights};
 use web_sys::FocusOptions;
 
-use crate::control::app::app;
-use crate::control::browser;
-use crate::control::learn::learning::learning;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::learn::learning::learning;
+use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::inside::selection::{Selection, SideTab};
 use crate::views::asking;
@@ -41,10 +43,14 @@ fn unfold_for(view: Option<&LessonView>) {
     thread_local! {
         static HAS_UNFOLDED: Cell<bool> = const { Cell::new(false) };
     }
-    let (app, is_needed) = (app(), view.is_some_and(|view| view.lights.area == Some(Area::Load)));
-    if is_needed != HAS_UNFOLDED.get() && !(is_needed && app.is_unfolded(Part::Queue)) {
+    let (model, is_needed) = (model(), view.is_some_and(|view| view.lights.area == Some(Area::Load)));
+    if is_needed != HAS_UNFOLDED.get() && !(is_needed && model.is_unfolded(Part::Queue)) {
         HAS_UNFOLDED.set(is_needed);
-        app.unfold(Part::Queue, is_needed);
+        send(if is_needed {
+            Command::Unfold(Part::Queue)
+        } else {
+            Command::Fold(Part::Queue)
+        });
     }
 }
 
@@ -52,7 +58,7 @@ fn lead_to(before: Option<&LessonView>, view: &LessonView) {
     let same_step = before.filter(|it| (&it.name, it.bookmark.step) == (&view.name, view.bookmark.step));
     if same_step.is_none() {
         // A card would cover the new text.
-        app().signals.side_tab.set(SideTab::Story);
+        send(Command::ShowTab(SideTab::Story));
         asking::questions().close_here();
     }
     // The button that the learner has pressed is gone. A task leaves the focus where the learner works.
@@ -95,12 +101,9 @@ fn light(before: &Lights, lights: &Lights) {
     if let Some(page) = browser::find("#page") {
         let _ = page.set_attribute("data-lit", &lit.join(" "));
     }
-    let (app, selection) = (app(), |lights: &Lights| {
-        lights.entry.map(|(id, index)| Selection::Entry(id, index))
-    });
-    if lights.entry.is_some() || selection(before) == Some(app.signals.selected.get()) {
-        app.signals.selected.set(selection(lights).unwrap_or_default());
-        app.touch();
+    let selection = |lights: &Lights| lights.entry.map(|(id, index)| Selection::Entry(id, index));
+    if lights.entry.is_some() || selection(before) == Some(signals().selected.get()) {
+        send(Command::SelectQuietly(selection(lights).unwrap_or_default()));
     }
     if [before.area, lights.area].contains(&Some(Area::Terms)) {
         log_terms::show(lights.area == Some(Area::Terms));

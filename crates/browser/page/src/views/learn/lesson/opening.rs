@@ -2,8 +2,9 @@
 
 use leptos::prelude::*;
 
-use crate::control::app::app;
-use crate::control::learn::learning::learning;
+use crate::model::Command;
+use crate::shell::host::send;
+use crate::shell::learn::learning::learning;
 use crate::views::common::widgets::{act, item, list};
 
 /// Returns the sign, which exists only while a lesson is awaited and no other one is open.
@@ -19,7 +20,7 @@ fn panel() -> impl IntoView {
         <section class="panel lesson lesson-opening" aria-label="Lesson" aria-busy="true">
             <p role="status">"Opening the lesson…"</p>
             <progress aria-hidden="true"></progress>
-            <button on:click=act(|| app().close_lesson())>"Cancel"</button>
+            <button on:click=act(|| send(Command::CloseLesson))>"Cancel"</button>
         </section>
     }
 }

@@ -6,9 +6,9 @@ use raft_core::Instant;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, MouseEvent};
 
-use super::{lesson_flag, paragraph, send, with_lesson};
-use crate::control::app::app;
-use crate::control::browser;
+use super::{lesson_flag, paragraph, sending, with_lesson};
+use crate::shell::browser;
+use crate::shell::host::send;
 use crate::views::common::widgets::{self, Item, clock, item, text};
 
 /// The number of positions of the slider for an instant.
@@ -42,7 +42,7 @@ pub(super) fn answer_by_click_on_ring() {
         });
         if let Some(position) = clicked {
             event.stop_propagation();
-            app().learn(LearnRequest::Answer(position));
+            send(LearnRequest::Answer(position));
         }
     });
 }
@@ -64,7 +64,7 @@ fn choices(
         };
         view! {
             <button class=class disabled=is_answered hidden={is_answered && class.is_empty()} data-own-text=(!asks_for_node).then_some("")
-                on:click=send(LearnRequest::Answer(position))>{text}</button>
+                on:click=sending(LearnRequest::Answer(position))>{text}</button>
         }
     };
     view! {
@@ -79,21 +79,21 @@ fn instant((first, last): (Instant, Instant)) -> impl IntoView {
     let step_us = (last.since(first).0 / POSITIONS).max(1);
     let slide = widgets::on(move |event: Event| {
         let position: u64 = event_target_value(&event).parse().unwrap_or(0);
-        app().request(Request::LookAt(Some(Instant(first.0 + position * step_us))));
+        send(Request::LookAt(Some(Instant(first.0 + position * step_us))));
     });
     // The slider follows the timeline, but not while a person moves it: the recorder's answers come later than keys.
-    let position = text(move |app| match browser::find(".answers input:focus") {
+    let position = text(move |model| match browser::find(".answers input:focus") {
         Some(slider) => browser::get(&slider, "value").as_string().unwrap_or_default(),
-        None => (app.shown_at().since(first).0 / step_us).to_string(),
+        None => (model.shown_at().since(first).0 / step_us).to_string(),
     });
     let is_elsewhere = || lesson_flag(|view| view.is_elsewhere);
     view! {
         <div class="answers" role="group" aria-label="Your prediction" aria-live="off">
             <p class="how">"Choose that instant on the timeline, or move this slider."</p>
             <input type="range" max=POSITIONS prop:value=position aria-label="Instant of your answer" disabled=is_elsewhere()
-                aria-valuetext=text(|app| clock(app.shown_at())) on:input=slide />
-            <button disabled=is_elsewhere() on:click=send(LearnRequest::Answer(0))>
-                {text(|app| format!("It happens here, at {}", clock(app.shown_at())))}
+                aria-valuetext=text(|model| clock(model.shown_at())) on:input=slide />
+            <button disabled=is_elsewhere() on:click=sending(LearnRequest::Answer(0))>
+                {text(|model| format!("It happens here, at {}", clock(model.shown_at())))}
             </button>
         </div>
     }

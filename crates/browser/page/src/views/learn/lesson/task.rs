@@ -6,10 +6,11 @@ use story::cluster::Node;
 use translation::link::Target;
 
 use super::{lesson_flag, paragraph};
-use crate::control::app::{app, copy_link, link_to};
-use crate::control::browser;
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::{model, send};
+use crate::shell::sharing::{copy_link, link_to};
 use crate::views::common::widgets::{Item, act, item};
-use crate::views::ring::links;
 use crate::views::share::embedding::WholePage;
 
 /// Returns the parts of a task. `best` is the score and the link of the learner's best solution.
@@ -53,9 +54,9 @@ pub(super) fn parts(task: &TaskView, best: Option<(u32, String)>) -> Vec<Item> {
 
 /// Reports whether the live nodes keep their logs in memory.
 fn lacks_disks() -> bool {
-    let app = app();
-    let in_memory = app.live.borrow().nodes().any(Node::is_in_memory);
-    in_memory || (browser::processes().is_none() && app.slot.in_memory().is_some())
+    let model = model();
+    let in_memory = model.live().nodes().any(Node::is_in_memory);
+    in_memory || (browser::processes().is_none() && model.home().in_memory.is_some())
 }
 
 fn no_disks() -> impl IntoView {
@@ -73,17 +74,17 @@ fn no_disks() -> impl IntoView {
 
 fn repair() -> impl IntoView {
     let repair = act(|| {
-        let app = app();
-        let paused: Vec<_> = app
+        let model = model();
+        let paused: Vec<_> = model
             .shown()
             .nodes()
             .filter(|node| node.paused)
             .map(|node| node.id)
             .collect();
-        paused.into_iter().for_each(|id| app.toggle_paused(id));
-        links::set_cuts(&app, |_, _| Some(false));
-        app.start_all();
-        app.set_stopped(false);
+        paused.into_iter().for_each(|id| send(Command::PauseOrResume(id)));
+        send(Command::RepairAll);
+        send(Command::StartAll);
+        send(Command::SetStopped(false));
     });
     view! {
         <div class="answers">
@@ -118,7 +119,7 @@ fn solution(actions: u32, base64: String) -> impl IntoView {
     view! {
         <p class="score">
             <span>{format!("Your best: {actions}")}</span>
-            <button data-do="best-run" on:click=act(move || app().send_to_recorder(&ToRecorder::OpenLink(base64.clone())))>"Open run"</button>
+            <button data-do="best-run" on:click=act(move || send(Command::OpenRun(ToRecorder::OpenLink(base64.clone()))))>"Open run"</button>
             <button data-do="best-link" on:click=act(move || copy_link(link.clone()))>"Copy link"</button>
         </p>
     }

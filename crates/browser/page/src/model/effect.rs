@@ -1,0 +1,192 @@
+//! What the model asks of the shell.
+
+use std::sync::Arc;
+
+use node::batch::Batch;
+use node::clock::ClockSetting;
+use node::protocol::{Boot, ToNode};
+use page_protocol::{About, Answer, Bookmark, Resumed, TeachReport, ToRecorder};
+use raft_core::{Instant, LogIndex, NodeId};
+use story::Tempo;
+
+use crate::state::queue::results::{ResultLine, ResultOutcome};
+use crate::state::settings::Settings;
+
+/// The result of a step.
+#[derive(Debug, Default)]
+pub struct Output {
+    /// What to do, in this order.
+    pub effects: Vec<Effect>,
+    /// What the views must read again.
+    pub changes: Changes,
+    /// When to send [`super::Input::Tick`], in wall milliseconds.
+    pub deadline_wall_ms: Option<f64>,
+}
+
+/// What a step has changed for the views.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Changes {
+    /// The stage.
+    pub picture: Picture,
+    /// What the recorder has reported about the runs.
+    pub panel: bool,
+    /// The story.
+    pub story: bool,
+}
+
+/// How much the stage has changed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Picture {
+    /// Not at all.
+    #[default]
+    Same,
+    /// As it also does in an idle cluster. One frame is enough.
+    Changed,
+    /// More may follow, so the page stays awake.
+    Lively,
+}
+
+/// Something to do in the browser. A message to a node carries the time of the step, so that the node's clock is not behind.
+#[derive(Debug)]
+pub enum Effect {
+    /// Starts a Worker for a node.
+    StartWorker(NodeId),
+    /// Ends it at once.
+    EndWorker(NodeId),
+    /// Starts the node in a Worker whose code runs.
+    Boot {
+        /// What the node needs to know.
+        boot: Box<Boot>,
+        /// The time.
+        sent_at: Instant,
+        /// Whether the recorder gets a port for its inputs.
+        is_recorded: bool,
+    },
+    /// Gives two Workers the ends of one channel.
+    Connect {
+        /// The two nodes.
+        nodes: [NodeId; 2],
+        /// The time.
+        sent_at: Instant,
+    },
+    /// Sends messages to a node.
+    ToNode(NodeId, Batch<ToNode>),
+    /// Asks a node to say when it has reported everything up to this instant.
+    AskForReports(NodeId, Instant),
+    /// Sends a message to the recorder, or keeps it until [`LaterEffect::BeginRecording`].
+    ToRecorder(ToRecorder),
+    /// Finds out whether any node has a log file, and answers with [`super::Input::LookedForLogs`].
+    LookForLogs {
+        /// The node that got no files.
+        id: NodeId,
+        /// The number of its boot.
+        boot: u32,
+        /// The browser's reason.
+        why: String,
+    },
+    /// Explains the lack of disk space, until every node has some again.
+    ExplainLackOfRoom,
+    /// Shows a notice if the host has a newer build of the page.
+    CheckForNewBuild,
+    /// Says a sentence to screen readers.
+    Announce(String),
+    /// Tells them soon that the entries up to this one are committed.
+    AnnounceCommit(LogIndex),
+    /// Sends [`super::Input::TaskEnded`] at the end of the browser's current task.
+    ReportEndOfTask,
+    /// An effect whose code is fetched with the views.
+    Later(LaterEffect),
+}
+
+/// An effect that can come only after [`super::Model::load_later_parts`].
+#[derive(Debug)]
+pub enum LaterEffect {
+    /// Starts the recorder's Worker.
+    StartRecorder,
+    /// Sends it [`ToRecorder::Begin`] with these values and the link in the address, and then all messages that have waited.
+    BeginRecording {
+        /// The virtual time.
+        clock: ClockSetting,
+        /// A lower bound for how far the recorder's wall clock is ahead, in milliseconds.
+        ahead_ms_least: f64,
+    },
+    /// Ends the recorder's Worker for good.
+    EndRecorder,
+    /// Answers a question or the call of a script.
+    Reply(Ticket, Reply),
+    /// Lists these operations in the console.
+    ListResults {
+        /// The operations.
+        lines: Vec<Arc<ResultLine>>,
+        /// How many errors were removed from the list.
+        errors_removed: u64,
+    },
+    /// Shows the controls of slow motion at once, together with the episode.
+    ShowControls,
+    /// Sends [`super::LaterInput::PlayerFrame`] before the next frame.
+    RequestPlayerFrame,
+    /// Deletes the log files of a node, and answers with [`super::LaterInput::Wiped`].
+    Wipe {
+        /// The directory of the logs.
+        directory: String,
+        /// The node.
+        id: NodeId,
+    },
+    /// Reads the epoch record, and answers with [`super::LaterInput::FoundEpoch`].
+    FindEpoch,
+    /// Deletes this directory of a cluster, and reloads the page.
+    DeleteCluster(String),
+    /// Reloads the page with another cluster of this browser.
+    OpenCluster {
+        /// Its name; empty for the tab's own.
+        cluster: String,
+        /// The nodes that must not start.
+        down: Vec<NodeId>,
+        /// The instant and the states from which a new cluster continues.
+        states: Option<(Instant, Vec<Resumed>)>,
+    },
+    /// Asks the browser to keep the site's data, because there is something to lose now.
+    KeepSiteData,
+    /// Stores the settings for the next visit.
+    StoreSettings(Box<Settings>),
+    /// Stores the pace for the next visit.
+    StoreTempo(Tempo),
+    /// Stores how far the learner has come in a lesson.
+    StoreProgress {
+        /// The name of the lesson.
+        name: String,
+        /// Its bookmark until now, unless it has just opened.
+        before: Option<Bookmark>,
+        /// Its new bookmark.
+        now: Bookmark,
+    },
+    /// Fetches the files of the gallery, and answers with [`super::LaterInput::Lessons`].
+    FetchLessons,
+    /// Adds a card to the gallery.
+    ShowCard(String, About),
+    /// Passes a report to the lesson editor.
+    ToEditor(TeachReport),
+    /// Saves the file that has come with the recorder's messages, under this name.
+    SaveFile(String),
+    /// Puts the link to a run into the address, and copies it.
+    CopyLinkToRun(String),
+    /// Removes the link from the address.
+    RemoveLink,
+}
+
+/// The number of a question or of a script's call. Whoever asks chooses it, in ascending order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Ticket(pub u32);
+
+/// An answer. Each ticket gets exactly one, after any [`Answer::Part`]s.
+#[derive(Debug)]
+pub enum Reply {
+    /// The request has failed, for this reason.
+    Refused(String),
+    /// The request about this node, or about no particular one, has taken effect.
+    Done(Option<NodeId>),
+    /// The result of an operation.
+    Outcome(ResultOutcome),
+    /// The recorder's answer.
+    Recorder(Answer),
+}

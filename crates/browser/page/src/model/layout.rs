@@ -1,0 +1,117 @@
+//! What a person has unfolded and selected, and the notices.
+
+use page_protocol::{Request, ViewRequest};
+
+use super::Model;
+use super::effect::Effect;
+use crate::state::folds::{Part, Unfolded};
+use crate::state::inside::selection::{Selection, SideTab};
+use crate::state::notices::Notice;
+
+/// The choices that the model needs. Drags, scrolling and focus stay with the views.
+pub(super) struct Layout {
+    unfolded: Unfolded,
+    pub(super) side_tab: SideTab,
+    pub(super) selected: Selection,
+    pub(super) notices: Vec<Notice>,
+}
+
+impl Layout {
+    pub(super) fn new(unfolded: Unfolded) -> Layout {
+        Layout {
+            unfolded,
+            side_tab: SideTab::Story,
+            selected: Selection::Leader,
+            notices: Vec::new(),
+        }
+    }
+}
+
+impl Model {
+    /// Returns the parts that are unfolded.
+    pub fn unfolded(&self) -> Unfolded {
+        self.layout.unfolded
+    }
+
+    /// Reports whether a part of the page is unfolded.
+    pub fn is_unfolded(&self, part: Part) -> bool {
+        self.layout.unfolded.has(part)
+    }
+
+    /// Returns the tab that the panel for reading shows.
+    pub fn side_tab(&self) -> SideTab {
+        self.layout.side_tab
+    }
+
+    /// Returns what a person has selected.
+    pub fn selected(&self) -> &Selection {
+        &self.layout.selected
+    }
+
+    /// Returns the notices that were not dismissed yet.
+    pub fn notices(&self) -> &Vec<Notice> {
+        &self.layout.notices
+    }
+
+    /// Unfolds these parts, and folds the others.
+    pub(super) fn set_unfolded(&mut self, unfolded: Unfolded) {
+        // Without the tabs, nothing would lead back from this one.
+        if !unfolded.has(Part::Tools) && self.layout.side_tab == SideTab::Paper {
+            self.layout.side_tab = SideTab::Story;
+        }
+        self.layout.unfolded = unfolded;
+    }
+
+    /// Selects something and shows it in the card.
+    pub(super) fn select(&mut self, selection: Selection) {
+        if selection != Selection::Leader {
+            self.layout.side_tab = SideTab::Inside;
+        }
+        self.layout.selected = selection;
+        self.touch();
+    }
+
+    /// Clears the selection, on the timeline too.
+    pub(super) fn clear_selection(&mut self) {
+        self.select(Selection::Leader);
+        self.request(Request::View(ViewRequest::LightNothing));
+    }
+
+    /// Clears the selection if the shown cluster lacks its node. An opened run can have fewer nodes than the page's own cluster.
+    pub(super) fn drop_selection_of_missing_node(&mut self) {
+        if self.layout.selected.is_beyond(self.shown().nodes().count()) {
+            self.layout.selected = Selection::Leader;
+        }
+    }
+
+    /// Shows a notice until a person dismisses it.
+    pub(super) fn show_notice(&mut self, notice: Notice) {
+        notice.add_to(&mut self.layout.notices);
+        self.redraw();
+    }
+
+    /// Shows a notice about the live cluster, but not beside the nodes of a simulated lesson.
+    pub(super) fn notify_of_live(&mut self, text: String) {
+        self.show_notice(Notice {
+            is_of_live: true,
+            ..Notice::plain(text)
+        });
+    }
+
+    /// Reports whether the panel for reading shows the list of sentences.
+    pub(super) fn shows_sentences(&self) -> bool {
+        !self.shows_lesson() && self.layout.side_tab == SideTab::Story
+    }
+
+    /// Announces an event to screen readers, unless they read it in the story.
+    pub(super) fn announce_event(&mut self, text: String) {
+        if !self.shows_sentences() {
+            self.effect(Effect::Announce(text));
+        }
+    }
+
+    /// Reports whether the page still holds controls back, because a person has done nothing and has not unfolded the queue.
+    pub fn is_untouched(&self) -> bool {
+        !self.is_unfolded(Part::Queue) && !self.shows_past() && !self.has_person_acted()
+    }
+}

@@ -1,0 +1,334 @@
+//! The gallery, and the lesson or dare that is open.
+
+use page_protocol::{
+    Bookmark, DARES, DareView, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, TeachRequest, ToRecorder,
+};
+use raft_core::Rule;
+use trace::UserAction;
+
+use super::Model;
+use super::effect::LaterEffect;
+use super::player::PlayerCommand;
+use crate::state::learn::task_features::TaskFeatures;
+
+/// The state of *Learn*.
+#[derive(Default)]
+pub(super) struct Lessons {
+    open: Option<LessonView>,
+    /// The lesson that was asked for, and has neither arrived nor failed.
+    coming: Option<Coming>,
+    shows_gallery: bool,
+    /// Whether the gallery was opened, and its cards are not asked for yet.
+    wants_cards: bool,
+    has_cards: bool,
+    /// The number of the cues that are not outdated.
+    cue_number: u32,
+    task_features: TaskFeatures,
+    /// The actions of the present click in a dare. *Cut* and *Start all* have several, and no time may pass between them.
+    next_move: Vec<UserAction>,
+}
+
+/// A lesson on its way.
+#[derive(PartialEq)]
+enum Coming {
+    /// The lesson with this name, as soon as the files have arrived.
+    Named(String),
+    /// Likewise, the easiest dare that the person has not won, other than the one without this rule.
+    NextDare { except: Option<Rule> },
+    /// The lesson of a link, which the recorder reads.
+    Linked,
+    /// The lesson with this name, which the recorder opens.
+    Opened(String),
+}
+
+impl Model {
+    /// Returns the open lesson.
+    pub fn lesson(&self) -> &Option<LessonView> {
+        &self.lessons.open
+    }
+
+    /// Reports whether a lesson was asked for, and has neither arrived nor failed.
+    pub fn awaits_lesson(&self) -> bool {
+        self.lessons.coming.is_some()
+    }
+
+    /// Reports whether the page shows a lesson, or the sign that one is on its way, in place of the list of sentences.
+    pub fn shows_lesson(&self) -> bool {
+        self.lessons.open.is_some() || self.awaits_lesson()
+    }
+
+    /// Reports whether the open lesson is a dare.
+    pub fn shows_dare(&self) -> bool {
+        self.lessons.open.as_ref().is_some_and(|view| view.dare().is_some())
+    }
+
+    /// Reports whether the gallery covers the stage.
+    pub fn shows_gallery(&self) -> bool {
+        self.lessons.shows_gallery
+    }
+
+    /// Returns the open lesson if the page shows its run.
+    fn shown_lesson(&self) -> Option<&LessonView> {
+        let view = self.lessons.open.as_ref()?;
+        (view.run == Some(self.shown_run())).then_some(view)
+    }
+
+    /// Reports whether the page shows the run of the open lesson, and the shown step passes a test.
+    pub fn shows_run_of(&self, test: fn(&LessonView) -> bool) -> bool {
+        self.shown_lesson().is_some_and(test)
+    }
+
+    /// Returns the position of the dare if the stage shows the instant at which time waits.
+    pub fn dare_at_stop(&self) -> Option<DareView> {
+        let dare = self.shown_lesson()?.dare()?;
+        (self.shown_at() >= dare.stands_at && self.shows_other_end()).then(|| dare.clone())
+    }
+
+    /// Reports whether the story tells a step of a lesson, so that the step's text waits.
+    pub fn tells_step(&self) -> bool {
+        let is_playing = self
+            .slowed()
+            .is_some_and(|slowed| !slowed.is_paused && !slowed.has_stills);
+        is_playing && self.shows_run_of(|view| view.task.is_none())
+    }
+
+    /// Reports whether the shown run can go on after its end: that of a situation, or of an unsolved challenge.
+    pub fn can_run_on(&self) -> bool {
+        self.shows_run_of(|view| match view.about.kind {
+            LessonKind::Situation => view.open_question().is_none(),
+            LessonKind::Challenge => (view.task.iter()).any(|task| (task.reached as usize) < task.goals.len()),
+            LessonKind::Lesson | LessonKind::Misconception => false,
+        })
+    }
+
+    /// Stops the time that is shown, or lets it run. At the end of a lesson's run, lets that go on or plays the step again.
+    pub(super) fn toggle_time(&mut self) {
+        let step = self.shown_lesson().map(|view| view.bookmark.step);
+        match step {
+            Some(_) if self.shows_other_end() && self.can_run_on() => self.learn(LearnRequest::RunOn),
+            Some(step) if self.shows_other_end() => self.learn(LearnRequest::Go(step)),
+            Some(_) | None => self.command_player(PlayerCommand::PlayOrPause),
+        }
+    }
+
+    pub(super) fn handle_learn_report(&mut self, report: LearnReport) {
+        match report {
+            LearnReport::Card(name, about) => {
+                self.lessons.has_cards = true;
+                self.later_effect(LaterEffect::ShowCard(name, about));
+            }
+            LearnReport::Lesson(view) => self.show_lesson(view.map(|view| *view)),
+            LearnReport::Cue(cue) => {
+                if cue.number == self.lessons.cue_number {
+                    self.command_player(PlayerCommand::PlayCue(cue));
+                }
+            }
+        }
+    }
+
+    /// Shows a step of a lesson, or none. The live cluster uses the extensions of a task for as long as this task is shown.
+    fn show_lesson(&mut self, view: Option<LessonView>) {
+        let needed = view.as_ref().filter(|view| view.is_live).map(|view| view.features);
+        let present = self.live.options.features;
+        let next = self.lessons.task_features.follow(present, needed);
+        if next != present {
+            self.change_live_options(&|options| options.features = next);
+        }
+        let before = self.lessons.open.take();
+        match &view {
+            Some(view) => {
+                let same = before.filter(|before| before.name == view.name);
+                self.later_effect(LaterEffect::StoreProgress {
+                    name: view.name.clone(),
+                    before: same.map(|before| before.bookmark),
+                    now: view.bookmark.clone(),
+                });
+                // The lesson before may still report its steps.
+                if self.lessons.coming == Some(Coming::Opened(view.name.clone())) {
+                    self.lessons.coming = None;
+                }
+            }
+            None => self.stop_awaiting_recorder(),
+        }
+        self.lessons.open = view;
+        self.touch();
+    }
+
+    /// Stops waiting for a lesson that the recorder was asked for.
+    pub(super) fn stop_awaiting_recorder(&mut self) {
+        let coming = &mut self.lessons.coming;
+        coming.take_if(|coming| matches!(coming, Coming::Linked | Coming::Opened(_)));
+    }
+
+    /// Stops waiting for any lesson.
+    pub(super) fn stop_awaiting_lesson(&mut self) {
+        self.lessons.coming = None;
+    }
+
+    /// Sends a request about lessons to the recorder. One that shows something else takes over from what is playing.
+    pub(super) fn learn(&mut self, request: LearnRequest) {
+        match request {
+            LearnRequest::Open(..) | LearnRequest::Undo | LearnRequest::Restart | LearnRequest::ShowSolution => {
+                self.shown.forget_choices();
+                self.take_over_from_cues();
+            }
+            LearnRequest::Go(_)
+            | LearnRequest::Answer(_)
+            | LearnRequest::RunOn
+            | LearnRequest::Close
+            | LearnRequest::Move(_) => self.take_over_from_cues(),
+            LearnRequest::Describe(_) | LearnRequest::ReduceMotion(_) | LearnRequest::NumberCues(_) => {}
+        }
+        self.send_to_recorder(ToRecorder::Learn(request));
+    }
+
+    fn take_over_from_cues(&mut self) {
+        self.stop_playing();
+        self.outdate_cues();
+    }
+
+    /// Outdates the cues that are on their way.
+    fn outdate_cues(&mut self) {
+        self.lessons.cue_number += 1;
+        self.learn(LearnRequest::NumberCues(self.lessons.cue_number));
+    }
+
+    /// Sends an action to the shown challenge, and returns whether there is one.
+    pub(super) fn act_in_challenge(&mut self, action: &UserAction) -> bool {
+        if !self.shows_run_of(|view| view.about.kind == LessonKind::Challenge) {
+            return false;
+        }
+        if self.shows_dare() {
+            self.stay_with_your_node(action);
+            self.lessons.next_move.push(action.clone());
+            self.await_end_of_task();
+        } else {
+            self.begin_challenge_action(action);
+            self.outdate_cues();
+            self.send_to_recorder(ToRecorder::Act(action.clone()));
+        }
+        true
+    }
+
+    /// Sends the move of the click that has just ended, if it has made one.
+    pub(super) fn send_move(&mut self) {
+        let actions = std::mem::take(&mut self.lessons.next_move);
+        if !actions.is_empty() {
+            self.learn(LearnRequest::Move(actions));
+        }
+    }
+
+    /// Shows the gallery, and fetches its cards the first time.
+    pub(super) fn open_gallery(&mut self) {
+        self.lessons.shows_gallery = true;
+        if !self.lessons.has_cards {
+            self.lessons.wants_cards = true;
+            self.later_effect(LaterEffect::FetchLessons);
+        }
+    }
+
+    pub(super) fn close_gallery(&mut self) {
+        self.lessons.shows_gallery = false;
+    }
+
+    /// Opens a lesson of the gallery.
+    pub(super) fn open_named_lesson(&mut self, name: String) {
+        self.lessons.coming = Some(Coming::Named(name));
+        self.later_effect(LaterEffect::FetchLessons);
+    }
+
+    /// Opens the dare without a rule.
+    pub(super) fn open_dare(&mut self, rule: Rule) {
+        if let Some(name) = page_protocol::dare_without(rule) {
+            self.narration.live.teller.story.note_dare();
+            self.open_named_lesson(name.to_owned());
+        }
+    }
+
+    /// Opens the easiest dare that the person has not won, other than the one without `except`. After all, it begins again.
+    pub(super) fn open_next_dare(&mut self, except: Option<Rule>) {
+        self.narration.live.teller.story.note_dare();
+        self.lessons.coming = Some(Coming::NextDare { except });
+        self.later_effect(LaterEffect::FetchLessons);
+    }
+
+    /// Opens the lesson with these Base64 characters in its link.
+    pub(super) fn open_lesson_link(&mut self, base64: String) {
+        if self.may_ask_recorder().is_ok() {
+            self.lessons.coming = Some(Coming::Linked);
+        }
+        self.teach(TeachRequest::ReadLink(base64));
+    }
+
+    /// Sends a request of the lesson editor to the recorder, or says why there is none.
+    pub(super) fn teach(&mut self, request: TeachRequest) {
+        match self.may_ask_recorder() {
+            Ok(()) => self.send_to_recorder(ToRecorder::Teach(request)),
+            Err(why) => self.notify(format!("Lessons need the recorder: {why}")),
+        }
+    }
+
+    pub(super) fn lessons_arrived(&mut self, files: Option<Vec<(LessonFile, Bookmark)>>) {
+        self.touch();
+        let wants_cards = std::mem::take(&mut self.lessons.wants_cards);
+        let files = self
+            .may_ask_recorder()
+            .map_err(|why| format!("Lessons need the recorder: {why}"))
+            .and(files.ok_or("The lessons did not load. Check the connection and try again.".to_owned()));
+        let files = match files {
+            Ok(files) => files,
+            Err(why) => {
+                self.close_gallery();
+                self.lessons.coming = None;
+                return self.notify(why);
+            }
+        };
+        if wants_cards {
+            for (file, _) in &files {
+                self.learn(LearnRequest::Describe(file.clone()));
+            }
+        }
+        let name = match &self.lessons.coming {
+            Some(Coming::Named(name)) => name.clone(),
+            Some(Coming::NextDare { except }) => next_dare(&files, *except).to_owned(),
+            Some(Coming::Linked | Coming::Opened(_)) | None => return,
+        };
+        if let Some((file, bookmark)) = files
+            .into_iter()
+            .find(|(file, _)| file.name.eq_ignore_ascii_case(&name))
+        {
+            return self.open_lesson(file, bookmark);
+        }
+        let name = ftqueue::shortened(&name, 60);
+        self.notify(format!("There is no lesson “{name}”. The gallery shows all lessons."));
+        self.lessons.coming = None;
+        self.open_gallery();
+    }
+
+    /// Opens a lesson where the learner left it.
+    pub(super) fn open_lesson(&mut self, file: LessonFile, bookmark: Bookmark) {
+        self.send_motion_preference();
+        self.lessons.coming = Some(Coming::Opened(file.name.clone()));
+        self.learn(LearnRequest::Open(file, bookmark));
+        self.close_gallery();
+    }
+
+    /// Closes the lesson that is open or on its way.
+    pub(super) fn close_lesson(&mut self) {
+        self.learn(LearnRequest::Close);
+        self.lessons.coming = None;
+    }
+
+    /// Tells the recorder whether the steps of lessons jump to their instants.
+    pub(super) fn send_motion_preference(&mut self) {
+        self.learn(LearnRequest::ReduceMotion(self.browser.prefers_reduced_motion));
+    }
+}
+
+/// Returns the name of the first dare that is not won, other than the one without `except`. If all are won, that of the next one.
+fn next_dare(files: &[(LessonFile, Bookmark)], except: Option<Rule>) -> &'static str {
+    let is_won = |name: &str| (files.iter()).any(|(file, bookmark)| file.name == name && bookmark.best.is_some());
+    let open = DARES.iter().find(|(rule, name)| Some(*rule) != except && !is_won(name));
+    let own = DARES.iter().position(|(rule, _)| Some(*rule) == except);
+    open.unwrap_or(&DARES[own.map_or(0, |own| (own + 1) % DARES.len())]).1
+}

@@ -1,0 +1,5 @@
+mod page;
+mod playing;
+mod site;
+mod steps;
+mod worker;
