@@ -20,6 +20,7 @@ mod retention;
 pub(crate) mod rollback;
 mod rollback_cost;
 mod routes;
+mod run_limit;
 mod shown_nodes;
 mod sides;
 mod state_checks;
@@ -30,6 +31,7 @@ mod view;
 pub(crate) use branches::ActionFilter;
 pub(crate) use empty_starts::empty_start;
 pub use rollback::FileCommand;
+pub(crate) use run_limit::RUNS_MAX;
 pub(crate) use sides::{cuts_of_scenario, repetition};
 pub(crate) use stories::{StoryLimit, violation_of};
 pub(crate) use view::{LongWork, timing_of};
@@ -50,8 +52,6 @@ use timeline_view::control::TimelineControl;
 /// The number of calls of [`Recorder::judge`](crate::Recorder::judge) after which the live run starts without the members that have not reported: they may
 /// never start.
 const JUDGEMENTS_BEFORE_START: u32 = 3;
-/// The maximum number of runs, including the live run.
-pub(crate) const RUNS_MAX: usize = 32;
 /// The default memory limit of the live run, in bytes. All other runs together have the same limit.
 pub const KEPT_BYTES_MAX: usize = TAPE_BYTES_MAX;
 /// The maximum length of a note and of a run's name, in bytes.
@@ -75,6 +75,10 @@ pub struct Recording {
     pub(crate) next_run: u32,
     /// Deleted runs that can be restored, oldest deletion first.
     pub(crate) deleted: Vec<deleted_runs::Deleted>,
+    /// Whether a notice has said what a branch is.
+    has_explained_branches: bool,
+    /// Whether a notice has said that few more runs fit, and that is still so.
+    has_warned_of_limit: bool,
     /// The memory limit of the live run, in bytes.
     bytes_max: usize,
     /// The number of calls of [`Recorder::judge`](crate::Recorder::judge) since the live run started.
@@ -113,6 +117,8 @@ impl Recording {
             runs: BTreeMap::from([(LIVE, live)]),
             next_run: 1,
             deleted: Vec::new(),
+            has_explained_branches: false,
+            has_warned_of_limit: false,
             bytes_max,
             judgements: 0,
             waits_for_node: 0,
@@ -190,12 +196,6 @@ impl Recording {
         } else if id == LIVE && self.rollback.was_last_to_start(node) {
             self.start_live_run();
         }
-    }
-
-    /// Returns how many more runs fit. There can be more than [`RUNS_MAX`]: a rollback and the runs of the last visit need their places only at
-    /// the end of their work, and other runs may have taken them by then.
-    pub(crate) fn room(&self) -> usize {
-        RUNS_MAX.saturating_sub(self.runs.len())
     }
 
     /// Starts the live run with the members that have reported: the others may never start.

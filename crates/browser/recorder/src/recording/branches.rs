@@ -10,7 +10,7 @@ use story::journal::{Act, Author, Entry, Record};
 use timeline::{FlightEnd, Subject};
 use trace::UserAction;
 
-use super::{RUNS_MAX, Recording, cut};
+use super::{Recording, cut};
 use crate::run::{GOES_ON, Run};
 
 /// Gets each action before it changes a run. The open lesson is such a filter.
@@ -87,9 +87,17 @@ impl Recording {
 
     /// Carries out an action at the shown instant, in a branch, and runs that branch for [`GOES_ON`].
     pub(crate) fn act(&mut self, act: &UserAction, filter: &mut dyn ActionFilter) {
-        if !self.refuses_new_node(act) {
-            self.act_in_branch(act, filter);
-            self.report_refusal(act);
+        if self.refuses_new_node(act) {
+            return;
+        }
+        // A lesson says by itself that the learner has left its run.
+        let is_in_lesson = filter.protects(self.view.run);
+        let next_run = self.next_run;
+        self.act_in_branch(act, filter);
+        self.report_refusal(act);
+        if self.next_run > next_run && !is_in_lesson && !self.has_explained_branches {
+            self.has_explained_branches = true;
+            self.notify("An action in the past starts a branch. The original run stays as it was.".to_owned());
         }
     }
 
@@ -182,11 +190,7 @@ impl Recording {
 
     /// Stores a branch that has the next number, if there is room.
     pub(crate) fn add_branch(&mut self, mut run: Run) -> Result<RunId, String> {
-        if self.room() == 0 {
-            return Err(format!(
-                "There are already {RUNS_MAX} runs, the maximum. Delete a branch that you do not need, then try again."
-            ));
-        }
+        self.require_room(1)?;
         let id = run.id;
         // Lessons and files use up the numbers of runs, but a person counts only branches.
         if number_in(&run.name) == id.0 {
@@ -195,6 +199,7 @@ impl Recording {
         }
         self.next_run += 1;
         self.runs.insert(id, run);
+        self.warn_of_limit();
         Ok(id)
     }
 
@@ -225,6 +230,7 @@ impl Recording {
             && !name.trim().is_empty()
         {
             run.name = cut(name.trim());
+            run.is_renamed = true;
             self.view.is_stale = true;
         }
     }

@@ -21,6 +21,8 @@ pub(crate) struct Deleted {
     pub(crate) compared: Option<RunId>,
     /// Whether a person wanted to restore it while there were too many runs. It is then restored before later deletions: those make room for it.
     awaits_room: bool,
+    /// The number of runs before the deletion. It can be undone up to this number, even above the limit.
+    count_before: usize,
 }
 
 impl Deleted {
@@ -47,6 +49,7 @@ impl Recording {
             at: self.view.at,
             compared: self.view.compared,
             awaits_room: false,
+            count_before: self.runs.len(),
         };
         self.take_out_run(run, &mut deleted.runs);
         self.view.is_stale = true;
@@ -93,9 +96,8 @@ impl Recording {
 
     /// Restores the latest deletion, or the one that waits for room, and shows what the page showed before it.
     pub(crate) fn undelete(&mut self) {
-        let room = self.room();
         let Some(mut deleted) = self.deleted.pop() else { return };
-        let lacking = deleted.runs.len().saturating_sub(room);
+        let lacking = (self.runs.len() + deleted.runs.len()).saturating_sub(RUNS_MAX.max(deleted.count_before));
         if lacking > 0 {
             deleted.awaits_room = true;
             self.deleted.push(deleted);
@@ -111,6 +113,7 @@ impl Recording {
             at,
             compared,
             awaits_room: _,
+            count_before: _,
         } = deleted;
         self.runs.extend(runs.into_iter().map(|run| (run.id, run)));
         if self.runs.contains_key(&shown) {

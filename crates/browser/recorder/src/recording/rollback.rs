@@ -25,7 +25,7 @@ use node::{Node, NodeConfig, NodeOutbox};
 use page_protocol::{ConfirmableAction, Confirmation, FromRecorder, LIVE, OtherCluster, Resumed, RunId};
 use raft_core::{COMPACT_AFTER_ENTRIES, Config, Instant, NodeId, Options, Rules, Timing};
 
-use super::{RUNS_MAX, Recording};
+use super::Recording;
 use crate::run::Run;
 
 /// A file operation that the host has to carry out. Except for [`FileCommand::Tidy`], the host reports its result with the named method.
@@ -265,12 +265,8 @@ impl Recording {
             Err("A rollback is already in progress. Wait until it is complete.".to_owned())
         } else if !self.rollback.is_known && (is_own || self.rollback.home.is_none()) {
             Err("The page has not read the epoch of your cluster yet. Try again in a moment.".to_owned())
-        } else if self.room() == 0 {
-            Err(format!(
-                "There are already {RUNS_MAX} runs, the maximum. Delete one first."
-            ))
         } else {
-            Ok(())
+            self.require_room(1)
         }
     }
 

@@ -7,7 +7,7 @@ use page_protocol::{Answer, GivenLogs, LogCell, LogsRun, RunId};
 use raft_core::{Instant, NodeId};
 use trace::{InProgress, UserAction};
 
-use crate::recording::{RUNS_MAX, Recording, empty_start};
+use crate::recording::{Recording, empty_start};
 use crate::run::{GOES_ON, Run};
 use crate::task::{Yielder, run_to_completion};
 
@@ -23,10 +23,8 @@ pub(crate) fn send_report(recording: &mut Recording, number: u32, text: &str) {
 
 /// Shows a run at the instant from which it is worth watching, or answers why there is none.
 pub(crate) fn show_run(recording: &mut Recording, number: u32, text: &str, wanted: LogsRun) {
-    let added = parse(text).and_then(|given| match wanted {
-        _ if recording.room() < 2 => Err(format!(
-            "There are already {RUNS_MAX} runs, the maximum. Delete a branch that you do not need, then try again."
-        )),
+    let given = parse(text).and_then(|given| recording.require_room(2).map(|()| given));
+    let added = given.and_then(|given| match wanted {
         LogsRun::History => add_witness(recording, given, None),
         LogsRun::Overwrite(entry) => add_witness(recording, given, Some(entry)),
         LogsRun::Start(first) => add_start(recording, given, first),

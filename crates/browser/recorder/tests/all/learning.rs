@@ -99,7 +99,7 @@ fn files() -> impl Iterator<Item = (LessonFile, Lesson)> {
     })
 }
 
-fn file(name: &str) -> LessonFile {
+pub(crate) fn file(name: &str) -> LessonFile {
     files().find(|(file, _)| file.name.contains(name)).unwrap().0
 }
 

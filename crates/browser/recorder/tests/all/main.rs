@@ -24,6 +24,7 @@ mod recorder;
 mod recovery;
 mod refused_files;
 mod released;
+mod reloads;
 mod reopened_branches;
 mod retention;
 mod rollback;

@@ -19,7 +19,7 @@ use test_kit::runs::{members, tape_with};
 use trace::tape::{NodeSegment, Tape};
 use trace::{ClientEvent, UserAction};
 
-const HOME: &str = "ftqueue/cluster-0-n3";
+pub(crate) const HOME: &str = "ftqueue/cluster-0-n3";
 const CUT: LinkSettings = LinkSettings {
     cut: true,
     ..LinkSettings::PERFECT

@@ -1,0 +1,129 @@
+//! Turns trees into run files, within a limit of bytes. A file gives way only to one that still has its branches and notes.
+
+use std::rc::Rc;
+
+use page_protocol::RunId;
+use raft_core::Instant;
+
+use super::trees::{Tree, with_branches};
+use crate::files::saved_runs::saved_tree;
+use crate::recording::Recording;
+use crate::run::Run;
+use crate::run_file::{self, SavedRun};
+use crate::task::Yielder;
+
+/// How much of the end of a run is saved, in microseconds. The next value is tried if the file is too large with the one before.
+const ENDS_US: [u64; 3] = [u64::MAX, 60_000_000, 10_000_000];
+
+/// The run file of a tree.
+#[derive(Clone)]
+pub(super) struct TreeFile {
+    /// The part of the tree that the file has.
+    pub(super) tree: Tree,
+    /// The [`Run::identity`] of the root. A rollback changes its number.
+    pub(super) root: Rc<()>,
+    pub(super) bytes: Rc<Vec<u8>>,
+}
+
+impl TreeFile {
+    /// Returns the number that a run has in the file.
+    pub(super) fn number_of(&self, id: RunId) -> Option<RunId> {
+        let position = self.tree.runs.iter().position(|run| run.id == id)?;
+        Some(RunId(position as u32))
+    }
+}
+
+/// How a tree becomes a file.
+pub(super) struct Packing {
+    tree: Tree,
+    root: Rc<()>,
+    /// Its last file, which stays if no attempt fits.
+    previous: Option<TreeFile>,
+    /// The whole tree, then shorter parts of it. There are none if the tree has not changed.
+    attempts: Vec<(Tree, SavedRun)>,
+}
+
+/// The files of all trees, in their order.
+pub(super) struct Packed {
+    pub(super) files: Vec<TreeFile>,
+    /// Whether a run, a note or a change is missing from them.
+    pub(super) is_partial: bool,
+}
+
+impl Packing {
+    /// Collects the data for the file of a tree. `files` are those that were written last.
+    pub(super) fn of(recording: &Recording, tree: &Tree, files: &[TreeFile]) -> Packing {
+        let root = &recording.runs[&tree.root];
+        let previous = files.iter().find(|file| Rc::ptr_eq(&file.root, &root.identity));
+        let mut attempts = Vec::new();
+        if previous.is_none_or(|file| file.tree != *tree) {
+            let last = tree.ends[1].min(recording.end_of(root));
+            let mut starts = Vec::from(ENDS_US.map(|us| Instant(last.0.saturating_sub(us)).max(tree.ends[0])));
+            starts.dedup();
+            attempts.extend(starts.into_iter().map(|from| attempt(recording, root, tree, from)));
+        }
+        if let Some(previous) = previous {
+            let saved = || previous.tree.used.intersection(&tree.used);
+            attempts.retain(|(part, _)| saved().all(|at| part.used.contains(at)));
+        }
+        Packing {
+            tree: tree.clone(),
+            root: Rc::clone(&root.identity),
+            previous: previous.cloned(),
+            attempts,
+        }
+    }
+}
+
+/// Returns the part of a tree from an instant of its root on, and the data for its file.
+fn attempt(recording: &Recording, root: &Run, tree: &Tree, from: Instant) -> (Tree, SavedRun) {
+    // A branch cannot be rebuilt without its start. It is left out, with everything that continues from it.
+    let first = from.max(root.checked_run.tape.kept_from());
+    let mut runs = vec![root];
+    for run in with_branches(recording, root).into_iter().skip(1) {
+        let has_start = |(parent, at): (RunId, Instant)| {
+            (parent != root.id || at >= first) && runs.iter().any(|known| known.id == parent)
+        };
+        if run.branched_from.is_some_and(has_start) {
+            runs.push(run);
+        }
+    }
+    let mut part = tree.clone();
+    part.used.retain(|at| *at >= first);
+    part.runs.retain(|saved| runs.iter().any(|run| run.id == saved.id));
+    let until = tree.ends[1];
+    let shown = (root.id, until.min(recording.end_of(root)));
+    (part, saved_tree(recording, &runs, shown, None, [from, until]))
+}
+
+/// Returns the files of the trees. The previous files keep their space, and the newest tree is the first to get some of the rest.
+pub(super) async fn pack(packings: Vec<Packing>, bytes_max: usize, yielder: &Yielder) -> Packed {
+    let length = |file: &Option<TreeFile>| file.as_ref().map_or(0, |file| file.bytes.len());
+    let mut taken: usize = packings.iter().map(|packing| length(&packing.previous)).sum();
+    let mut packed = Packed {
+        files: Vec::new(),
+        is_partial: false,
+    };
+    for packing in packings.into_iter().rev() {
+        let mut file = packing.previous;
+        taken -= length(&file);
+        let room = bytes_max.saturating_sub(taken).max(length(&file));
+        for (part, saved) in packing.attempts {
+            if let Ok(bytes) = run_file::write_in_steps(saved, yielder, 1.0).await
+                && bytes.len() <= room
+            {
+                file = Some(TreeFile {
+                    tree: part,
+                    root: Rc::clone(&packing.root),
+                    bytes: Rc::new(bytes),
+                });
+                break;
+            }
+        }
+        taken += length(&file);
+        packed.is_partial |= file.as_ref().is_none_or(|file| file.tree != packing.tree);
+        packed.files.extend(file);
+    }
+    packed.files.reverse();
+    packed
+}

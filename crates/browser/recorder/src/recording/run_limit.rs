@@ -1,0 +1,42 @@
+//! Limits the number of runs, and tells a person how much room is left or missing.
+
+use super::Recording;
+
+/// The number of runs, including the live run, from which a person can add no more.
+///
+/// There can be more than these. A rollback needs its place only at the end of its work, a lesson always opens, and a reload restores what the
+/// last visit had.
+pub(crate) const RUNS_MAX: usize = 32;
+/// A notice warns when only so many more runs fit.
+const ROOM_WARNED: usize = 4;
+
+impl Recording {
+    /// Returns how many more runs fit.
+    pub(crate) fn room(&self) -> usize {
+        RUNS_MAX.saturating_sub(self.runs.len())
+    }
+
+    /// Checks that so many more runs fit, or returns a notice that says how many must go.
+    pub(crate) fn require_room(&self, needed: usize) -> Result<(), String> {
+        let count = self.runs.len();
+        let lacking = (count + needed).saturating_sub(RUNS_MAX);
+        if lacking == 0 {
+            return Ok(());
+        }
+        Err(format!(
+            "There are {count} runs, and the maximum is {RUNS_MAX}. Delete {lacking} that you do not need, then try again."
+        ))
+    }
+
+    /// Warns once when a new branch leaves little room.
+    pub(super) fn warn_of_limit(&mut self) {
+        let is_near = self.room() <= ROOM_WARNED;
+        if is_near && !self.has_warned_of_limit {
+            let count = self.runs.len();
+            self.notify(format!(
+                "You have {count} of at most {RUNS_MAX} runs. Each new branch is one more."
+            ));
+        }
+        self.has_warned_of_limit = is_near;
+    }
+}
