@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `topic` | parses a question |
 //! | `past` | finds the step in which something became true of a node |
-//! | `chain` | collects the claims; its submodules have the rules for each kind of value |
+//! | `chain` | collects the claims; its submodules have the rules for each kind of value, and for the sentences of the story |
 //! | `claim`, `wording` | the claims as data, which tests hold against the simulator; their sentences |
 //! | `cards` | the rule behind a step, with its values; the inside of a message |
 //! | `changes`, `report` | the previous and next change; the answer for the page, scripts and terminals |
@@ -26,6 +26,7 @@ mod wording;
 use node::codec;
 use page_protocol::{Answer, Explanation, LIVE};
 use raft_core::Instant;
+use story::Sentence;
 
 pub use self::chain::Reasons;
 pub use self::claim::{Claim, Link, Message, Phase};
@@ -38,6 +39,11 @@ use crate::recording::Recording;
 /// # Errors
 /// The run has no such node, call or instant.
 pub fn reasons(recording: &Recording, topic: &Topic, at: Instant) -> Result<Reasons, String> {
+    check_recorded(recording, at)?;
+    chain::follow(recording, topic, at)
+}
+
+fn check_recorded(recording: &Recording, at: Instant) -> Result<(), String> {
     let run = recording.run_shown();
     if !run.checked_run.has_started() {
         return Err("Nothing is recorded yet. Try again in a moment.".to_owned());
@@ -48,7 +54,27 @@ pub fn reasons(recording: &Recording, topic: &Topic, at: Instant) -> Result<Reas
             "{at} is not in the run, which is recorded from {first} to {end}."
         ));
     }
-    chain::follow(recording, topic, at)
+    Ok(())
+}
+
+/// Explains the action or the event that a sentence of the shown run tells. Returns `None` if it has no cause in the cluster, such as a cut.
+///
+/// # Errors
+/// The run does not have the instant of the sentence.
+pub fn explain_sentence(recording: &Recording, sentence: &Sentence) -> Result<Option<Explanation>, String> {
+    // The clock of the page can be a little ahead of the recording.
+    let at = sentence.at.min(recording.end_of(recording.run_shown()));
+    check_recorded(recording, at)?;
+    let sentence = Sentence { at, ..sentence.clone() };
+    let Some((subject, reasons)) = chain::follow_sentence(recording, &sentence) else {
+        return Ok(None);
+    };
+    // A sentence is one fact, so it has no other changes.
+    Ok(Some(Explanation {
+        previous_change: None,
+        next_change: None,
+        ..report::in_words(recording, &subject.topic, subject.at, reasons)
+    }))
 }
 
 /// Answers a question about an instant of the shown run. The question itself can name the instant. Without any, it

@@ -1,5 +1,6 @@
 //! What the page asks the recorder for its cards, and the answers: the rules behind a decision, and the inside of a message.
 
+use node::codec;
 use node::protocol::{MessageId, MessageSummary};
 use page_protocol::Explanation;
 use raft_core::{Instant, LogIndex, NodeId, Rule};
@@ -16,13 +17,31 @@ pub type LogCell = (NodeId, LogIndex);
 pub enum CardRequest {
     /// Asks for a [`WhyCard`].
     Why {
-        /// The question whose causes are wanted. A sentence that only tells an action has none.
+        /// The question about a value, or one from [`question_about`]. It counts only without a sentence.
         question: Option<String>,
-        /// The sentence whose rules are wanted. Without one, the rules are those that set the value of the question.
+        /// The sentence whose causes and rules are wanted.
         sentence: Option<Sentence>,
     },
     /// Asks for a [`MessageCard`] at the shown instant.
     Message(SentMessage),
+}
+
+/// Begins a question that contains a sentence. The bytes of the sentence follow, in hexadecimal digits.
+const ABOUT_SENTENCE: &str = "sentence ";
+
+/// Returns a question that contains a sentence as data, for an element of the page, whose attributes can only have text.
+pub fn question_about(sentence: &Sentence) -> String {
+    let digits = codec::encode(sentence).into_iter().map(|byte| format!("{byte:02x}"));
+    std::iter::once(ABOUT_SENTENCE.to_owned()).chain(digits).collect()
+}
+
+/// Returns the sentence in a question from [`question_about`], or `None` for any other question.
+pub fn sentence_in(question: &str) -> Option<Sentence> {
+    let pairs = question.strip_prefix(ABOUT_SENTENCE)?.as_bytes().chunks(2);
+    let bytes: Option<Vec<u8>> = pairs
+        .map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok())
+        .collect();
+    codec::decode(&bytes?).ok()
 }
 
 /// Names a message of a run.
@@ -43,7 +62,7 @@ pub struct SentMessage {
 pub struct WhyCard {
     /// The rules that decided, the most important first.
     pub rules: Vec<RuleUse>,
-    /// The causes, if the request had a question.
+    /// The causes. A sentence that only repeats an action has none.
     pub explanation: Option<Explanation>,
 }
 

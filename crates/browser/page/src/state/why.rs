@@ -1,10 +1,10 @@
 //! Writes the questions that the values on the page stand for. The recorder parses them.
 
-use ftqueue::{Answer, Operation, QueueId, Write};
+use ftqueue::QueueId;
 use page_protocol::Explanation;
 use raft_core::{Instant, LogIndex, NodeId};
 use story::cluster::{Cluster, Node};
-use story::{Claim, Detour, Headline, Sentence};
+use story::{Headline, Sentence};
 
 use super::queue::results::ResultLine;
 
@@ -35,99 +35,9 @@ pub fn of_state(node: NodeId) -> String {
     of_node("state", Some(node))
 }
 
-/// Returns the question about what a sentence says, at the instant of that sentence. A sentence that only repeats an
-/// action, such as a cut, has no cause in the cluster, and no question.
-pub fn of_sentence(sentence: &Sentence) -> Option<String> {
-    use Claim as C;
-    let value = |value: &str, node: &NodeId| of_node(value, Some(*node));
-    // A long operation is shortened, and no longer parses.
-    let call = |which: &str, operation: String| {
-        (node::command_line::parse(&operation).is_ok()).then(|| format!("{which} call: {operation}"))
-    };
-    let question = match &sentence.claim {
-        C::Gone { nodes, .. } | C::Wiped { nodes } | C::Paused { nodes, .. } => of_state(*nodes.first()?),
-        C::Back { node, .. } | C::Rejoins { node } | C::Learns { node, .. } | C::Members { node, .. } => {
-            of_state(*node)
-        }
-        C::TimesOut { .. }
-        | C::Stands { .. }
-        | C::Competes { .. }
-        | C::Wins { .. }
-        | C::Elected { .. }
-        | C::StepsDown { .. }
-        | C::StillBelieves { .. }
-        | C::Follows { .. }
-        | C::Confirmed { .. }
-        | C::GoesOn { .. }
-        | C::Undisturbed { .. } => value("role", &sentence.claim.actor()?),
-        C::Refuses { candidate: node, .. } | C::Disturbed { leader: node, .. } | C::Redirects { node, .. } => {
-            value("leads", node)
-        }
-        C::Loses { nodes } => value("leads", nodes.first()?),
-        C::RaisedTerm { node, .. } | C::KeptTerm { node, .. } => value("term", node),
-        C::Lags { node, .. } | C::Protects { node, .. } => value("commit index", node),
-        C::Prevented { node } => value("leads", node),
-        C::Written { leader, index, .. } | C::Lost { leader, index } => value(&format!("entry {index}"), leader),
-        C::Drops { node, index } | C::Overwrites { node, index, .. } => {
-            value(&format!("overwritten entry {index}"), node)
-        }
-        C::LogEnds { node, index } | C::GetsSnapshot { node, index } => value(&format!("entry {index}"), node),
-        C::CaughtUp {
-            nodes, index, missed, ..
-        } => value(
-            &format!("caught up from entry {}", index.0.saturating_sub(*missed) + 1),
-            nodes.first()?,
-        ),
-        C::Committed { leader, index, .. } | C::CannotCommit { leader, index, .. } => {
-            value(&format!("committed entry {index}"), leader)
-        }
-        C::NothingLost { leader, .. } => value("nothing is lost", leader),
-        C::Answered {
-            operation,
-            detour: Some(Detour::Survived | Detour::SentAgain | Detour::Repeated),
-            ..
-        } => call("detour of the", operation.to_string())?,
-        C::Done {
-            write: Write::Pop { qid },
-            answer: Answer::Item(item),
-            nodes,
-            ..
-        } => of_item(*item, *qid, nodes.first().copied()),
-        C::AnsweredMany { .. } => "last call".to_owned(),
-        C::Done {
-            write: Write::Push { qid, item },
-            nodes,
-            ..
-        } => of_item(*item, *qid, nodes.first().copied()),
-        C::Answered {
-            operation: Operation::Write(Write::Push { qid, item }),
-            result: Ok(_),
-            ..
-        } => of_item(*item, *qid, None),
-        C::Done { write, .. } => call("last", write.to_string())?,
-        C::Answered { operation, .. } | C::OnlyReads { operation } => call("last", operation.to_string())?,
-        C::Waits { operation, .. } | C::Stranded { operation, .. } => call("unanswered", operation.to_string())?,
-        C::LeaderSplitOff { .. }
-        | C::MajorityRule { .. }
-        | C::NoMajority(_)
-        | C::LacksData { .. }
-        | C::NoLeaderYet
-        | C::VotesTooLate { .. } => CLUSTER.to_owned(),
-        C::Violated { .. } => "verdict".to_owned(),
-        C::Start { .. }
-        | C::CutOff { .. }
-        | C::Links { .. }
-        | C::Split { .. }
-        | C::Set(_)
-        | C::Altered { .. }
-        | C::Pending
-        | C::HandsOver { .. }
-        | C::PlansLeave { .. }
-        | C::Recovered => return None,
-        // No single recorded value stands for these.
-        C::BothMajorities { .. } | C::Declines { .. } | C::Unfinished | C::Stretched { .. } | C::Unseen => return None,
-    };
-    Some(format!("{AT_INSTANT}{}, {question}", sentence.at))
+/// Returns the question about a sentence. It contains the sentence itself, from which the recorder answers.
+pub fn of_sentence(sentence: &Sentence) -> String {
+    story::cards::question_about(sentence)
 }
 
 /// Returns the same question about the shown instant.

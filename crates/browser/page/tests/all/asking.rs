@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use ftqueue::{Operation, QueueId};
 use node::codec;
 use node::protocol::{LogPatch, Recovery, Report, Storage};
 use page::state::ring::captions::{CaptionClaim, caption_claim};
@@ -13,12 +12,13 @@ use page_protocol::{Explanation, Request, ToRecorder};
 use raft_core::{Features, Instant, LogIndex, NodeId, Role};
 use sim::Scenario;
 use story::cluster::{Cluster, Node};
-use story::{Claim, Detour, Headline, Sentence, ToldRun, headline};
+use story::{Claim, Headline, Sentence, ToldRun, headline};
 use test_kit::page::live_run;
 use test_kit::runs::{submit, with_every_fault};
 use trace::UserAction;
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape};
 
+use crate::answers::check_answer;
 use crate::tab::{LIVE_NODES, Tab};
 
 /// The width of the table of the logs: about five entries.
@@ -114,6 +114,19 @@ impl Asker {
         }
         self.kinds.insert(click.kind);
     }
+
+    fn ask_sentence(&mut self, sentence: &Sentence) {
+        let card = self.tab.why_sentence(sentence);
+        if let Err(error) = card.and_then(|card| check_answer(sentence, &card)) {
+            self.errors.push(format!("{}: {error}", self.run));
+        }
+        self.kinds.insert(kind_of(sentence));
+    }
+}
+
+fn kind_of(sentence: &Sentence) -> String {
+    let claim = format!("{:?}", sentence.claim);
+    claim.split([' ', '(']).next().unwrap().to_owned()
 }
 
 /// A question, with a part of the title and of the first sentence that its answer must have.
@@ -241,77 +254,6 @@ fn on_items(cluster: &Cluster) -> Vec<Click> {
     clicks
 }
 
-fn on_sentence(sentence: &Sentence) -> Option<Click> {
-    let name = |call: &Operation| {
-        if call.qid() == Some(QueueId(1)) {
-            story::call_name(call)
-        } else {
-            call.short()
-        }
-    };
-    let (title, answer) = match &sentence.claim {
-        Claim::Gone { nodes, .. } | Claim::Paused { nodes, .. } => (format!(" {} ", nodes[0]), String::new()),
-        Claim::Wins { leader, term, .. } | Claim::Elected { leader, term, .. } => {
-            (format!("Why does {leader} lead {term}?"), String::new())
-        }
-        Claim::StillBelieves { node, .. } => (format!("Why does {node} lead"), "still believes".to_owned()),
-        Claim::Refuses { candidate: node, .. } | Claim::Disturbed { leader: node, .. } => {
-            (format!("Why does {node} "), String::new())
-        }
-        Claim::Written { leader, index, .. } => (format!("Why does {leader} have entry {index}?"), String::new()),
-        Claim::LogEnds { node, index } => (format!("Why does {node} lack entry {index}?"), String::new()),
-        Claim::Drops { node, index } => (format!("Why did {node} overwrite "), format!("entry {index},")),
-        Claim::Overwrites { node, index, write } => (
-            format!("Why did {node} overwrite “{}”?", name(&Operation::Write(write.clone()))),
-            format!("entry {index},"),
-        ),
-        Claim::GetsSnapshot { node, index } => (format!("Why does {node} have entry {index}?"), "snapshot".to_owned()),
-        Claim::CaughtUp { nodes, .. } => (format!("How did {} catch up?", nodes[0]), String::new()),
-        Claim::Committed { leader, index, .. } => (
-            format!("Why does {leader} know that entry {index} is committed?"),
-            String::new(),
-        ),
-        Claim::NothingLost { leader, .. } => ("Why is nothing lost?".to_owned(), format!("{leader} has every")),
-        Claim::Answered {
-            detour: Some(Detour::Survived),
-            ..
-        } => ("already have".to_owned(), "before it was elected".to_owned()),
-        Claim::Answered {
-            detour: Some(Detour::SentAgain),
-            ..
-        } => (" lack “".to_owned(), "elected without".to_owned()),
-        Claim::Answered {
-            detour: Some(Detour::Repeated),
-            ..
-        } => ("a repeat".to_owned(), "same request".to_owned()),
-        Claim::Done {
-            write: ftqueue::Write::Push { item, .. },
-            ..
-        }
-        | Claim::Done {
-            answer: ftqueue::Answer::Item(item),
-            ..
-        } => (format!("Why is item {item} "), item.to_string()),
-        Claim::Answered {
-            operation: Operation::Write(ftqueue::Write::Push { item, .. }),
-            result: Ok(_),
-            ..
-        } => (format!("Why is item {item} "), String::new()),
-        Claim::Done { write, .. } => ("this call".to_owned(), name(&Operation::Write(write.clone()))),
-        Claim::Answered { operation, .. } => ("this call".to_owned(), name(operation)),
-        Claim::Waits { operation, .. } => ("Why has this call no answer?".to_owned(), name(operation)),
-        Claim::NoMajority(_) => ("Why is there no majority?".to_owned(), sentence.claim.to_string()),
-        Claim::LeaderSplitOff { .. } => (String::new(), String::new()),
-        claim => (
-            claim.actor().map(|id| id.to_string()).unwrap_or_default(),
-            String::new(),
-        ),
-    };
-    let kind = format!("{:?}", sentence.claim);
-    let kind = kind.split([' ', '(']).next().unwrap();
-    Some(click(kind, why::of_sentence(sentence)?, title, &answer))
-}
-
 #[test]
 fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
     let mut asker = Asker::at(Tab::watching(&run_with_old_leader(), 0), "the live run".to_owned());
@@ -328,7 +270,7 @@ fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
             asker.ask_stage(Instant(step * 203_000), step % 3 == 0);
         }
         let sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
-        sentences.filter_map(on_sentence).for_each(|click| asker.ask(click));
+        sentences.for_each(|sentence| asker.ask_sentence(sentence));
         kinds.append(&mut asker.kinds);
         errors.append(&mut asker.errors);
     }
@@ -370,10 +312,9 @@ fn the_sentences_about_a_log_that_catches_up_can_be_asked() {
         let mut asker = Asker::of(&with_faults(seed));
         let told: ToldRun = codec::decode(&asker.tab.story.take().unwrap()).unwrap();
         let sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
-        let clicks = sentences.filter_map(on_sentence);
-        clicks
-            .filter(|click| missing.contains(&&*click.kind))
-            .for_each(|click| asker.ask(click));
+        sentences
+            .filter(|sentence| missing.contains(&&*kind_of(sentence)))
+            .for_each(|sentence| asker.ask_sentence(sentence));
         assert_eq!(asker.errors, [""; 0]);
         missing.retain(|kind| !asker.kinds.contains(*kind));
         if missing.is_empty() {
@@ -389,7 +330,10 @@ fn a_sentence_is_asked_about_its_own_instant() {
     let told: ToldRun = codec::decode(&asker.tab.story.take().unwrap()).unwrap();
     asker.look_at(told.until);
     let mut sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
-    let (at, question) = sentences.find_map(|it| Some((it.at, why::of_sentence(it)?))).unwrap();
+    let won = sentences.find(|sentence| matches!(sentence.claim, Claim::Wins { .. } | Claim::Elected { .. }));
+    let (won, at) = won.map(|sentence| (sentence, sentence.at)).unwrap();
+    assert_eq!(asker.tab.why_sentence(won).unwrap().explanation.unwrap().at, at);
+    let question = format!("at instant {at}, state of the cluster");
     assert_eq!(asker.tab.why(&question).unwrap().at, at);
     assert_eq!(asker.tab.why(without_instant(&question)).unwrap().at, told.until);
 }

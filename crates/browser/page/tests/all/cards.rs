@@ -22,6 +22,7 @@ use test_kit::page::live_run;
 use test_kit::runs::submit;
 use trace::{RunEventKind, UserAction};
 
+use crate::answers::check_answer;
 use crate::asking::with_faults;
 use crate::tab::{LIVE_NODES, Tab};
 use crate::told_lessons::{learn, open};
@@ -62,16 +63,13 @@ fn sentences(told: &ToldRun) -> impl Iterator<Item = &Sentence> {
     told.episodes.iter().flat_map(|episode| &episode.sentences)
 }
 
+fn card(tab: &mut Tab, question: Option<String>, sentence: Option<&Sentence>) -> WhyCard {
+    let sentence = sentence.cloned();
+    codec::decode(&tab.card(&CardRequest::Why { question, sentence }).unwrap()).unwrap()
+}
+
 fn rules(tab: &mut Tab, question: Option<String>, sentence: Option<&Sentence>) -> Vec<RuleUse> {
-    let card: WhyCard = codec::decode(
-        &tab.card(&CardRequest::Why {
-            question,
-            sentence: sentence.cloned(),
-        })
-        .unwrap(),
-    )
-    .unwrap();
-    card.rules
+    card(tab, question, sentence).rules
 }
 
 fn message_card(tab: &mut Tab, flight: &Flight, at: Instant) -> MessageCard {
@@ -178,7 +176,11 @@ impl Review {
 
     fn sentence(&mut self, tab: &mut Tab, told: &ToldRun, sentence: &Sentence) {
         use Claim as C;
-        let rules = rules(tab, None, Some(sentence));
+        let card = card(tab, None, Some(sentence));
+        if let Err(error) = check_answer(sentence, &card) {
+            self.require(false, || error);
+        }
+        let rules = card.rules;
         rules.iter().for_each(|rule| self.rule(rule));
         for check in rules
             .iter()

@@ -1,5 +1,6 @@
 //! All integration tests of the page's state, in one program.
 
+mod answers;
 mod asking;
 mod cards;
 mod citations;

@@ -11,6 +11,7 @@ mod reading;
 mod slow_motion;
 mod stage;
 mod together;
+mod why;
 
 use std::collections::BTreeSet;
 

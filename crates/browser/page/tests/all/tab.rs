@@ -151,6 +151,15 @@ impl Tab {
         recorder::why::explain(&self.recorder.recording, question, None)
     }
 
+    /// Returns the card that a long press on a sentence opens.
+    pub(crate) fn why_sentence(&mut self, sentence: &story::Sentence) -> Result<story::cards::WhyCard, String> {
+        let request = story::cards::CardRequest::Why {
+            question: Some(page::state::why::of_sentence(sentence)),
+            sentence: None,
+        };
+        Ok(node::codec::decode(&self.card(&request)?).unwrap())
+    }
+
     /// Returns the encoded content of a card, or why there is none.
     pub(crate) fn card(&mut self, request: &story::cards::CardRequest) -> Result<Vec<u8>, String> {
         let question = Question::Card(node::codec::encode(request));

@@ -338,7 +338,7 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
     let stuck = sentences
         .find(|it| matches!(it.claim, Claim::CannotCommit { .. }))
         .unwrap();
-    let answer = tab.why(&page::state::why::of_sentence(stuck).unwrap()).unwrap();
+    let answer = tab.why_sentence(stuck).unwrap().explanation.unwrap();
     assert!(answer.title.ends_with("not committed on Node 1?"), "{answer:#?}");
     assert_eq!(answer.causes[0].text, "Too few nodes hear from Node 1.");
     let talk = |told: &ToldRun| {
@@ -363,7 +363,7 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
     let overwrite = sentences
         .find(|it| matches!(it.claim, Claim::Overwrites { .. }))
         .unwrap();
-    let answer = tab.why(&page::state::why::of_sentence(overwrite).unwrap()).unwrap();
+    let answer = tab.why_sentence(overwrite).unwrap().explanation.unwrap();
     assert_eq!(answer.title, "Why did Node 1 overwrite “push 7”?");
     for cause in ["You sent “push 7”", " won term ", " was cut"] {
         assert!(

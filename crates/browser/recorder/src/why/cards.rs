@@ -18,7 +18,7 @@ mod transition;
 use node::codec;
 use page_protocol::Answer;
 use story::Sentence;
-use story::cards::{CardRequest, WhyCard};
+use story::cards::{CardRequest, WhyCard, sentence_in};
 
 use crate::recording::Recording;
 use search::Search;
@@ -27,7 +27,7 @@ use search::Search;
 pub(crate) fn answer(recording: &mut Recording, number: u32, request: &[u8]) {
     let card = match codec::decode(request) {
         Ok(CardRequest::Why { question, sentence }) => {
-            why(recording, question.as_deref(), sentence.as_ref()).map(|card| codec::encode(&card))
+            why(recording, question.as_deref(), sentence).map(|card| codec::encode(&card))
         }
         Ok(CardRequest::Message(sent)) => message::card(recording, sent)
             .map(|card| codec::encode(&card))
@@ -37,24 +37,19 @@ pub(crate) fn answer(recording: &mut Recording, number: u32, request: &[u8]) {
     recording.answer(number, card.map_or_else(Answer::Refused, Answer::Bytes));
 }
 
-fn why(recording: &Recording, question: Option<&str>, sentence: Option<&Sentence>) -> Result<WhyCard, String> {
-    let explanation = question
-        .map(|question| super::explain(recording, question, None))
-        .transpose()?;
-    let rules = match (sentence, question.zip(explanation.as_ref())) {
-        (Some(sentence), _) => Search {
-            recording,
-            at: sentence.at,
-        }
-        .behind_claim(&sentence.claim),
-        (None, Some((question, explanation))) => Vec::from_iter(
-            Search {
-                recording,
-                at: explanation.at,
-            }
-            .behind_value(&question.parse()?),
-        ),
-        (None, None) => Vec::new(),
-    };
-    Ok(WhyCard { rules, explanation })
+fn why(recording: &Recording, question: Option<&str>, sentence: Option<Sentence>) -> Result<WhyCard, String> {
+    if let Some(sentence) = sentence.or_else(|| sentence_in(question?)) {
+        let at = sentence.at;
+        return Ok(WhyCard {
+            explanation: super::explain_sentence(recording, &sentence)?,
+            rules: Search { recording, at }.behind_claim(&sentence.claim),
+        });
+    }
+    let question = question.unwrap_or_default();
+    let explanation = super::explain(recording, question, None)?;
+    let at = explanation.at;
+    Ok(WhyCard {
+        rules: Vec::from_iter(Search { recording, at }.behind_value(&question.parse()?)),
+        explanation: Some(explanation),
+    })
 }

@@ -2,11 +2,13 @@
 
 mod alterations;
 mod calls;
+mod clocks;
 mod detours;
 mod entries;
 mod items;
 mod obstacles;
 mod roles;
+mod sentences;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -14,11 +16,13 @@ use std::rc::Rc;
 
 use node::Node;
 use raft_core::{Duration, Instant, NodeId};
+use story::Sentence;
 use story::cluster::Cluster;
 use timeline::EventIndex;
 use trace::Alteration;
 
 pub(super) use self::items::Wanted;
+use self::sentences::Subject;
 use super::claim::{Claim, Link, Message, Phase};
 use super::past::{Past, Since, Step};
 use super::topic::Topic;
@@ -47,11 +51,7 @@ struct Chain<'a> {
 
 /// Explains a topic at an instant of the shown run.
 pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Result<Reasons, String> {
-    let mut chain = Chain {
-        recording,
-        reasons: Reasons::default(),
-        clusters: RefCell::default(),
-    };
+    let mut chain = Chain::new(recording);
     let members = chain.members(at);
     let follower = match *topic {
         Topic::NextIndex(_, follower) => Some(follower),
@@ -98,7 +98,22 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
     Ok(chain.reasons)
 }
 
+/// Explains a sentence of the shown run. Returns `None` if the recording has no cause for it.
+pub(super) fn follow_sentence(recording: &Recording, sentence: &Sentence) -> Option<(Subject, Reasons)> {
+    let mut chain = Chain::new(recording);
+    let subject = chain.sentence(sentence)?;
+    (!chain.reasons.links.is_empty()).then_some((subject, chain.reasons))
+}
+
 impl<'a> Chain<'a> {
+    fn new(recording: &'a Recording) -> Chain<'a> {
+        Chain {
+            recording,
+            reasons: Reasons::default(),
+            clusters: RefCell::default(),
+        }
+    }
+
     fn past(&self, node: NodeId) -> Past<'a> {
         Past::of(self.recording, node)
     }

@@ -41,6 +41,8 @@ pub enum Claim {
     Started(NodeId),
     /// The node was paused.
     Paused(NodeId),
+    /// The node was resumed after a pause.
+    Resumed(NodeId),
     /// The link from this node to another was cut.
     LinkCut(NodeId, NodeId),
     /// A fault with this description began, and still lasted at the previous step of the chain.
@@ -109,6 +111,8 @@ pub enum Claim {
     Overwrote(NodeId, LogIndex, Option<Write>),
     /// The node has the last entry that any node knows to be committed.
     HasAllCommits(NodeId, LogIndex),
+    /// The node leads without the entry that was committed at this index.
+    LacksCommitted(NodeId, LogIndex),
     /// The leader won a term, and its voters compared its log with their own.
     HadGoodLog(NodeId, Term),
     /// The node refused an append, and answered that its log ends with this index.

@@ -121,6 +121,25 @@ impl<'a> Past<'a> {
         stretch.stopped().filter(|stopped| *stopped <= at.min(until))
     }
 
+    /// Returns all instants at which the node stopped.
+    pub(super) fn stops(&self) -> impl Iterator<Item = Instant> {
+        let stretches = self.stretches.iter();
+        stretches.filter_map(|(stretch, until)| stretch.stopped().filter(|stopped| stopped <= until))
+    }
+
+    /// Returns the instant of the first step after `at` and up to `last` that leaves a node of which `holds` is true.
+    pub(super) fn next_step_by(&self, at: Instant, last: Instant, holds: impl Fn(&Node) -> bool) -> Option<Instant> {
+        (self.position(at)?..=self.position(last)?).find_map(|position| {
+            let (mut replay, until) = self.replay(position, last)?;
+            while replay.advance(until) {
+                if replay.node().now() > at && holds(replay.node()) {
+                    return Some(replay.node().now());
+                }
+            }
+            None
+        })
+    }
+
     /// Returns when `holds` last became true, up to an instant. Returns `None` if it was not true around that instant.
     ///
     /// The search can miss a time in which `holds` was false, if that lies before `floor`. For most values there is no such time.

@@ -87,6 +87,8 @@ fn title(topic: &Topic, node: Option<&Node>, answer: &Claim) -> String {
         return title_without_node(topic, answer);
     };
     match (topic, answer) {
+        (Topic::State(_), Claim::Crashed(_)) => return format!("Why does {id} not run?"),
+        (Topic::State(_), Claim::Resumed(_)) => return format!("Why does {id} go on?"),
         (Topic::State(_), Claim::Paused(_)) => return format!("Why is {id} paused?"),
         (Topic::State(_), Claim::IsNoVoter(_, NonVoter::Outside)) => return format!("Why is {id} not a member?"),
         (Topic::State(_), Claim::IsNoVoter(..)) => return format!("Why is {id} a learner?"),

@@ -52,6 +52,7 @@ impl Display for Claim {
             Claim::Crashed(node) => write!(f, "{node} crashed."),
             Claim::Started(node) => write!(f, "{node} started, as a follower that knows no leader."),
             Claim::Paused(node) => write!(f, "{node} was paused."),
+            Claim::Resumed(node) => write!(f, "{node} was resumed."),
             Claim::LinkCut(from, to) => write!(f, "The link from {from} to {to} was cut."),
             Claim::Fault(text) => write!(f, "This fault was in effect: {text}"),
             Claim::Altered(alteration) => write!(f, "A person altered the run: {alteration}"),
@@ -143,6 +144,9 @@ impl Display for Claim {
             }
             Claim::HasAllCommits(node, index) => {
                 write!(f, "{node} has every committed entry. The last one is entry {index}.")
+            }
+            Claim::LacksCommitted(node, index) => {
+                write!(f, "{node} leads without the entry that was committed at index {index}.")
             }
             Claim::HadGoodLog(leader, term) => write!(
                 f,

@@ -103,7 +103,7 @@ fn said(model: &Model) -> Said {
             text: sentence.claim.to_string(),
             lit: model.lit_node(),
             place: Some(place),
-            question: why::of_sentence(sentence),
+            question: Some(why::of_sentence(sentence)),
             is_harm: false,
         },
         None => plain(

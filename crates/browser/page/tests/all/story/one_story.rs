@@ -28,7 +28,7 @@ use crate::told_runs::agrees;
 const CLICKS: usize = 10;
 
 /// Lets the nodes delay their messages themselves, as Workers do.
-fn set_network(stage: &mut Stage, settings: &Settings) {
+pub(super) fn set_network(stage: &mut Stage, settings: &Settings) {
     stage.link = settings.link();
     for from in stage.cluster.members() {
         for to in stage.cluster.members().into_iter().filter(|to| *to != from) {
@@ -42,7 +42,7 @@ fn set_network(stage: &mut Stage, settings: &Settings) {
     stage.set_timing(settings.timing());
 }
 
-fn click(stage: &mut Stage, dice: &mut Dice) {
+pub(super) fn click(stage: &mut Stage, dice: &mut Dice) {
     let (qid, item) = (QueueId(1 + dice.below(2)), dice.pick(&[42, 42, 7]).unwrap());
     stage.beside = dice.node(&stage.cluster, |_| true);
     let acts = match dice.below(16) {

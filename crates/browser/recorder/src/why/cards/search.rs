@@ -42,7 +42,9 @@ impl Search<'_> {
             } => self.rule(node, &|it| {
                 matches!(it, Event::Leadership(LeadershipEvent::PreVoteCounted { .. }))
             }),
-            Claim::Wins { leader, .. } | Claim::Elected { leader, .. } => self.deciding_vote(leader),
+            Claim::Wins { leader, .. } | Claim::Elected { leader, .. } | Claim::Lost { leader, .. } => {
+                self.deciding_vote(leader)
+            }
             _ => None,
         };
         self.main_rule(claim).into_iter().chain(second).collect()
@@ -124,9 +126,8 @@ impl Search<'_> {
             C::Written { leader, index, .. } => self.storing(leader, index),
             C::Committed { leader, index, .. } | C::CannotCommit { leader, index, .. } => self.commit(leader, index),
             C::Confirmed { leader } => self.rule(leader, &|it| matches!(it, E::ReadConfirmed { .. })),
-            C::NothingLost { leader, .. } | C::Lost { leader, .. } => self
-                .deciding_vote(leader)
-                .or_else(|| self.behind_value(&Topic::Role(leader))),
+            C::NothingLost { leader, .. } => self.of_state(leader, others::complete_log),
+            C::Lost { leader, .. } => self.of_state(leader, others::incomplete_log),
             C::Done { ref write, .. } => self.application(write, false),
             C::Answered {
                 operation: Operation::Write(ref write),

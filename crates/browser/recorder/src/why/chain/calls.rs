@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use ftqueue::Operation;
+use ftqueue::{Answer, Operation};
 use node::Node;
-use node::client::{ANSWER_TIMEOUT_MIN, number_of};
+use node::client::{ANSWER_TIMEOUT_MIN, Failure, number_of};
 use node::protocol::{NodeEvent, Reply, RequestId};
 use raft_core::{Duration, Event, Instant, LogIndex, NodeId, Role};
 use timeline::{CallOutcome, ClientOperation};
 
 use super::Chain;
+use super::clocks::{SKEW_MAX, distance, earliest};
 use super::entries::{appended, committed, has_entry};
 use crate::why::claim::{Claim, Phase};
 use crate::why::past::{Since, Step};
-use crate::why::topic::WhichCall;
+use crate::why::topic::{Topic, WhichCall};
 
 /// How far a call may be from the instant that names it.
 const NEAR: Duration = Duration::from_millis(1_000);
@@ -57,6 +58,93 @@ impl Chain<'_> {
         let call = self.choose_call(which, operation, at)?;
         // Only the question about an unanswered call stops at its instant.
         let returned = call.returned.filter(|_| which != WhichCall::Unanswered);
+        self.follow_call(call, returned, at);
+        Ok(())
+    }
+
+    /// Explains the call that has got a result last, or around an instant.
+    pub(super) fn ended_call(&mut self, operation: &Operation, result: Result<Answer, Failure>, at: Instant) -> Topic {
+        let has_result = |call: &ClientOperation| match result {
+            Ok(answer) => call.outcome == CallOutcome::Answered(Ok(answer)),
+            Err(Failure::Queue(error)) => call.outcome == CallOutcome::Answered(Err(error)),
+            Err(Failure::OutcomeUnknown | Failure::Cancelled | Failure::KeyReused) => {
+                matches!(call.outcome, CallOutcome::GivenUp | CallOutcome::Unknown) && call.end(at) >= earliest(at)
+            }
+        };
+        let ended = self.index(at).ended_calls(Instant(0), at + SKEW_MAX).rev();
+        let calls = ended
+            .take(EXAMINED_MAX)
+            .filter(|call| call.operation == *operation && has_result(call));
+        match calls.min_by_key(|call| distance(call.end(at), at)) {
+            Some(call) => {
+                let returned = Some(call.end(at));
+                self.follow_call(call, returned, at);
+            }
+            // It has ended while it waited in line, so no client knows of it.
+            None if result == Err(Failure::Cancelled) => {
+                let called = self.submitted(operation, at);
+                self.add(at, Claim::GaveUp(operation.clone(), at.since(called)));
+                self.add(called, Claim::Called(operation.clone()));
+            }
+            None => {}
+        }
+        Topic::Call(WhichCall::Last, Some(operation.clone()))
+    }
+
+    /// Explains the last call that has ended by an instant.
+    pub(super) fn last_ended_call(&mut self, at: Instant) {
+        if let Some(call) = self.index(at).ended_calls(Instant(0), at).next_back() {
+            let returned = Some(call.end(at));
+            self.follow_call(call, returned, at);
+        }
+    }
+
+    /// Explains the call that a person has made at an instant. A client can have begun it much later.
+    pub(super) fn call_from(&mut self, operation: &Operation, at: Instant) -> Topic {
+        let index = &self.recording.run_shown().event_index;
+        let later = index.ended_calls(at, Instant::NEVER).take(EXAMINED_MAX);
+        let calls = later
+            .chain(index.open_calls())
+            .filter(|call| call.operation == *operation && call.invoked >= earliest(at));
+        match calls.min_by_key(|call| distance(call.invoked, at)) {
+            Some(call) => {
+                let returned = call.returned;
+                self.follow_call(call, returned, at);
+            }
+            None => self.call_in_line(operation, at),
+        }
+        Topic::Call(WhichCall::At(at), Some(operation.clone()))
+    }
+
+    /// Explains why a call has no answer at an instant.
+    pub(super) fn waiting_call(&mut self, operation: &Operation, at: Instant) -> Topic {
+        let on_tape = self.with_same_faults(at).max(at);
+        match self.choose_call(WhichCall::Unanswered, Some(operation), at) {
+            Ok(call) => self.follow_call(call, None, on_tape),
+            Err(_) => self.call_in_line(operation, on_tape),
+        }
+        Topic::Call(WhichCall::Unanswered, Some(operation.clone()))
+    }
+
+    /// Explains a call that no client has begun yet.
+    fn call_in_line(&mut self, operation: &Operation, at: Instant) {
+        let called = self.submitted(operation, at);
+        self.add(at, Claim::Waits(operation.clone(), at.since(called)));
+        self.missing_answer(&[], at);
+        self.add(called, Claim::Called(operation.clone()));
+    }
+
+    /// Returns when the journal last has a call of an operation up to an instant, or else that instant.
+    fn submitted(&self, operation: &Operation, at: Instant) -> Instant {
+        let journal = self.recording.journal(self.recording.run_shown(), None, at);
+        let action = journal
+            .actions(at)
+            .rfind(|(_, action)| action.call() == Some(operation));
+        action.map_or(at, |(called, _)| called)
+    }
+
+    /// Explains a call up to its end, `returned`. Without one, explains what it waits for at an instant.
+    fn follow_call(&mut self, call: ClientOperation, returned: Option<Instant>, at: Instant) {
         let end = returned.unwrap_or(at).max(call.invoked);
         let attempts = self.attempts(&call, end);
         let is_answer = |attempt: &Attempt| matches!(attempt.reply, Some((_, Reply::Answered(_))));
@@ -89,7 +177,6 @@ impl Chain<'_> {
         self.add(call.invoked, Claim::Called(call.operation));
         // The attempts and the election overlap.
         self.reasons.links[1..].sort_by_key(|link| std::cmp::Reverse(link.at));
-        Ok(())
     }
 
     /// Returns where and when the requests for the last call of an operation arrived.

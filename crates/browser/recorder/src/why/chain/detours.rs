@@ -46,7 +46,7 @@ impl Chain<'_> {
     }
 
     /// Adds the claims about an unusual way of a write. If it returns `None`, it has added none.
-    fn way_into_log(&mut self, operation: &Operation, at: Instant) -> Option<()> {
+    pub(super) fn way_into_log(&mut self, operation: &Operation, at: Instant) -> Option<()> {
         let leader = self.leader(at)?;
         let (id, term) = (leader.view().id, leader.view().term);
         let is_equal = |it: &Command| matches!((it, operation), (Command::Write { write, .. }, Operation::Write(own)) if write == own);

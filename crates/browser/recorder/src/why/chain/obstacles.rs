@@ -78,7 +78,7 @@ impl Chain<'_> {
     }
 
     /// Explains why a leader reaches no majority.
-    fn out_of_reach(&mut self, id: NodeId, at: Instant) {
+    pub(super) fn out_of_reach(&mut self, id: NodeId, at: Instant) {
         self.add(at, Claim::OutOfReach(id));
         let cluster = self.cluster(at);
         for member in cluster.members_only().filter(|member| member.id != id) {
@@ -315,7 +315,7 @@ impl Chain<'_> {
     }
 
     /// Adds why each voter that cannot take part cannot. If the others `are_apart`, adds the cuts between them.
-    fn absent_voters(&mut self, are_apart: bool, at: Instant) {
+    pub(super) fn absent_voters(&mut self, are_apart: bool, at: Instant) {
         let cluster = self.cluster(at);
         let voters = || cluster.members_only().filter(|node| node.standing == Standing::Voter);
         for voter in voters() {

@@ -39,13 +39,13 @@ impl Chain<'_> {
     }
 
     /// Explains why a node started the election for a term.
-    fn candidacy(&mut self, id: NodeId, term: Term, at: Instant) {
+    pub(super) fn candidacy(&mut self, id: NodeId, term: Term, at: Instant) {
         if let Some(step) = self.durable_step(id, at, |node| node.view().term == term) {
             self.new_term(&step);
         }
     }
 
-    fn pre_candidacy(&mut self, id: NodeId, at: Instant) {
+    pub(super) fn pre_candidacy(&mut self, id: NodeId, at: Instant) {
         if let Some(step) = self.last_timeout(id, at) {
             self.add_step(&step, None, Claim::AskedForPreVotes(id));
             self.timeout(&step);
@@ -86,7 +86,7 @@ impl Chain<'_> {
     }
 
     /// Explains a step in which a node became a follower.
-    fn became_follower(&mut self, step: &Step) {
+    pub(super) fn became_follower(&mut self, step: &Step) {
         let id = step.node.view().id;
         let found = step.find(|event| match *event {
             Event::BecameFollower { term, leader, reason } => Some((term, leader, reason)),
@@ -133,7 +133,7 @@ impl Chain<'_> {
     }
 
     /// Explains a step in which a node entered its term.
-    fn new_term(&mut self, step: &Step) {
+    pub(super) fn new_term(&mut self, step: &Step) {
         let (id, term) = (step.node.view().id, step.node.view().term);
         let found = step.find(|event| match *event {
             Event::BecameCandidate { .. } => Some(None),

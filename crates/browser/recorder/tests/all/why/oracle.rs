@@ -440,6 +440,8 @@ Claim::Copied(id, index, leader) => {
             // The tests of the page hold the claims about elections and verdicts against the simulator.
             Claim::Election(_) | Claim::Held(..) | Claim::Checkers(_) => true,
             Claim::ReachedNobody => link.message.is_none(),
+            // Only a sentence gets these answers.
+            Claim::Resumed(_) | Claim::LacksCommitted(..) => false,
             // No scenario ends a timer by hand.
             Claim::TimerFired(_) => false,
         }

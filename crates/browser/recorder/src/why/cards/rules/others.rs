@@ -50,6 +50,26 @@ pub(in crate::why::cards) fn majority(core: &Core, voters: usize) -> RuleUse {
     .done()
 }
 
+/// Returns why a leader has every committed entry.
+pub(in crate::why::cards) fn complete_log(core: &Core) -> RuleUse {
+    let id = core.view().id;
+    completeness(core, format!("{id} has every committed entry."))
+}
+
+/// Returns the rule that should have kept a node without a committed entry from leading.
+pub(in crate::why::cards) fn incomplete_log(core: &Core) -> RuleUse {
+    let id = core.view().id;
+    completeness(core, format!("{id} lacks a committed entry."))
+}
+
+fn completeness(core: &Core, outcome: String) -> RuleUse {
+    let rule = "A commit needs a majority, and so does an election. These two share a node, which refuses a candidate that lacks the entry.";
+    Draft::new(core, outcome, rule, "§5.4")
+        .majority_code(core, core.view().configuration.voters().count())
+        .switch(Rule::CompareLogsBeforeVoting)
+        .done()
+}
+
 /// Returns why a leader that was replaced goes on.
 pub(in crate::why::cards) fn unaware(core: &Core) -> RuleUse {
     let (id, term) = (core.view().id, core.view().term);
