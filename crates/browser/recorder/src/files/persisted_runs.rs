@@ -37,7 +37,7 @@ pub(super) struct PersistedRuns {
     on_disk: u64,
     /// Whether the host is writing a file.
     is_under_way: bool,
-    /// The last run file of each tree.
+    /// The last run files of the trees.
     files: Vec<TreeFile>,
     /// The saved runs that this visit has not restored. Each new file begins with them.
     unrestored: Vec<KeptRoot>,
@@ -155,8 +155,9 @@ impl PersistedRuns {
         for (count, file) in packed.files.iter().enumerate() {
             let branched_from = recording.runs.get(&file.tree.root).and_then(|run| run.branched_from);
             let branched_from = branched_from.and_then(|(parent, at)| {
-                let mut earlier = (self.unrestored.len() as u32..).zip(&packed.files[..count]);
-                earlier.find_map(|(root, earlier)| Some((root, earlier.number_of(parent)?, at)))
+                let mut earlier = packed.files[..count].iter().enumerate().rev();
+                let (root, run) = earlier.find_map(|(root, earlier)| Some((root, earlier.number_of(parent)?)))?;
+                Some(((self.unrestored.len() + root) as u32, run, at))
             });
             roots.push(KeptRoot {
                 branched_from,

@@ -1,4 +1,6 @@
 //! Turns trees into run files, within a limit of bytes. A file gives way only to one that still has its branches and notes.
+//!
+//! A tree has several files if its early branches were saved, and later the run became too long for one file or dropped its beginning.
 
 use std::rc::Rc;
 
@@ -37,8 +39,8 @@ impl TreeFile {
 pub(super) struct Packing {
     tree: Tree,
     root: Rc<()>,
-    /// Its last file, which stays if no attempt fits.
-    previous: Option<TreeFile>,
+    /// Its last files, the oldest first. They stay if no attempt fits.
+    previous: Vec<TreeFile>,
     /// The whole tree, then shorter parts of it. There are none if the tree has not changed.
     attempts: Vec<(Tree, SavedRun)>,
 }
@@ -54,24 +56,46 @@ impl Packing {
     /// Collects the data for the file of a tree. `files` are those that were written last.
     pub(super) fn of(recording: &Recording, tree: &Tree, files: &[TreeFile]) -> Packing {
         let root = &recording.runs[&tree.root];
-        let previous = files.iter().find(|file| Rc::ptr_eq(&file.root, &root.identity));
+        let mut previous = files.to_vec();
+        previous.retain(|file| Rc::ptr_eq(&file.root, &root.identity));
         let mut attempts = Vec::new();
-        if previous.is_none_or(|file| file.tree != *tree) {
+        if previous.last().is_none_or(|file| file.tree != *tree) {
             let last = tree.ends[1].min(recording.end_of(root));
             let mut starts = Vec::from(ENDS_US.map(|us| Instant(last.0.saturating_sub(us)).max(tree.ends[0])));
             starts.dedup();
             attempts.extend(starts.into_iter().map(|from| attempt(recording, root, tree, from)));
         }
-        if let Some(previous) = previous {
-            let saved = || previous.tree.used.intersection(&tree.used);
-            attempts.retain(|(part, _)| saved().all(|at| part.used.contains(at)));
-        }
         Packing {
             tree: tree.clone(),
             root: Rc::clone(&root.identity),
-            previous: previous.cloned(),
+            previous,
             attempts,
         }
+    }
+
+    /// Returns the files of the tree: the first attempt that fits into so many bytes, after the previous files that it cannot replace.
+    async fn into_files(self, room: usize, yielder: &Yielder) -> Vec<TreeFile> {
+        for (part, saved) in self.attempts {
+            let mut files = self.previous.clone();
+            files.retain(|file| {
+                let mut saved = file.tree.used.intersection(&self.tree.used);
+                saved.any(|at| !part.used.contains(at))
+            });
+            if !files.is_empty() && part.used.is_empty() {
+                continue;
+            }
+            if let Ok(bytes) = run_file::write_in_steps(saved, yielder, 1.0).await
+                && length(&files) + bytes.len() <= room
+            {
+                files.push(TreeFile {
+                    tree: part,
+                    root: self.root,
+                    bytes: Rc::new(bytes),
+                });
+                return files;
+            }
+        }
+        self.previous
     }
 }
 
@@ -98,32 +122,34 @@ fn attempt(recording: &Recording, root: &Run, tree: &Tree, from: Instant) -> (Tr
 
 /// Returns the files of the trees. The previous files keep their space, and the newest tree is the first to get some of the rest.
 pub(super) async fn pack(packings: Vec<Packing>, bytes_max: usize, yielder: &Yielder) -> Packed {
-    let length = |file: &Option<TreeFile>| file.as_ref().map_or(0, |file| file.bytes.len());
     let mut taken: usize = packings.iter().map(|packing| length(&packing.previous)).sum();
     let mut packed = Packed {
         files: Vec::new(),
         is_partial: false,
     };
     for packing in packings.into_iter().rev() {
-        let mut file = packing.previous;
-        taken -= length(&file);
-        let room = bytes_max.saturating_sub(taken).max(length(&file));
-        for (part, saved) in packing.attempts {
-            if let Ok(bytes) = run_file::write_in_steps(saved, yielder, 1.0).await
-                && bytes.len() <= room
-            {
-                file = Some(TreeFile {
-                    tree: part,
-                    root: Rc::clone(&packing.root),
-                    bytes: Rc::new(bytes),
-                });
-                break;
-            }
-        }
-        taken += length(&file);
-        packed.is_partial |= file.as_ref().is_none_or(|file| file.tree != packing.tree);
-        packed.files.extend(file);
+        let own = length(&packing.previous);
+        taken -= own;
+        let tree = packing.tree.clone();
+        let files = packing
+            .into_files(bytes_max.saturating_sub(taken).max(own), yielder)
+            .await;
+        taken += length(&files);
+        packed.is_partial |= !is_whole(&tree, &files);
+        packed.files.splice(..0, files);
     }
-    packed.files.reverse();
     packed
+}
+
+fn length(files: &[TreeFile]) -> usize {
+    files.iter().map(|file| file.bytes.len()).sum()
+}
+
+/// Reports whether some files have all runs and notes of a tree as they are, and no deleted branch.
+fn is_whole(tree: &Tree, files: &[TreeFile]) -> bool {
+    let parts = || files.iter().map(|file| &file.tree);
+    let has_runs = tree.runs.iter().all(|run| parts().any(|part| part.runs.contains(run)));
+    let has_instants = tree.used.iter().all(|at| parts().any(|part| part.used.contains(at)));
+    let mut branches = parts().flat_map(|part| &part.runs[1..]);
+    has_runs && has_instants && branches.all(|saved| tree.runs.iter().any(|run| run.id == saved.id))
 }
