@@ -16,7 +16,7 @@ use crate::model::Command;
 use crate::model::player::PlayerCommand;
 use crate::shell::host::{model, send};
 use crate::shell::replies::ask_about_shown;
-use crate::state::why::{completed, in_story_order, of_headline, of_sentence, without_instant};
+use crate::state::why::{completed, in_story_order, of_headline, without_instant};
 
 const NO_DECISION: &str =
     "No node has decided this. Go on to the next sentence, or click an entry or a row of the logs.";
@@ -58,7 +58,7 @@ impl Questions {
     pub(crate) fn ask_about_sentence(self) {
         let sentence = model().shown_sentence();
         let question = match &sentence {
-            Some(sentence) => of_sentence(sentence),
+            Some(_) => None,
             None if model().panel().verdict.violation.is_some() => Some("verdict".to_owned()),
             None => Some(of_headline(&story::headline(model().shown()))),
         };

@@ -1,0 +1,83 @@
+//! Single visits to the real model, for what a monkey would hardly reach.
+
+use page::model::player::PlayerCommand;
+use page::model::{Command, Reply, ScriptCall};
+use page_protocol::LIVE;
+use raft_core::NodeId;
+use story::Tempo;
+
+use super::page::Page;
+use super::steps::last_own_episode;
+
+fn at_full_speed(seed: u64) -> Page {
+    let mut page = Page::calm(seed, 5);
+    page.send(Command::SetTempo(Tempo::Full));
+    page.send(Command::Push);
+    page.wait(1_000.0);
+    page
+}
+
+#[test]
+fn a_split_vote_is_one_episode_and_leaves_the_extensions_as_they_were() {
+    for seed in 0..sweep::size(4, 100) {
+        let mut page = at_full_speed(seed);
+        let (features, is_in_branch) = (page.model.options().features, seed % 2 == 1);
+        if is_in_branch {
+            let at = page.model.now();
+            page.wait(500.0);
+            page.send(PlayerCommand::LookAt(LIVE, at));
+            page.wait_for_recorder();
+        }
+        page.send(Command::SplitVote);
+        page.wait(4_000.0);
+        assert_eq!(page.model.shown_run() != LIVE, is_in_branch);
+        assert_eq!(page.model.options().features, features, "seed {seed}");
+        let episodes = page.model.shown_story().episodes();
+        let own = episodes.iter().filter(|episode| !episode.heading.is_empty());
+        let [_, split] = Vec::from_iter(own)[..] else {
+            panic!("seed {seed}: {episodes:#?}")
+        };
+        let told = Vec::from_iter(split.sentences.iter().map(|told| told.claim.to_string())).join(" ");
+        assert!(split.heading.starts_with("You fired the timer"), "{}", split.heading);
+        assert!(told.contains("had no winner"), "seed {seed}: {told}");
+    }
+}
+
+#[test]
+fn pushes_during_an_election_keep_their_order_through_a_cut_a_repair_and_a_restart() {
+    for seed in 0..sweep::size(6, 300) {
+        let mut page = at_full_speed(seed);
+        page.send(Command::CrashOrStart(page.model.live().leader().unwrap().id));
+        let lines = ["1", "2", "3"].map(|item| Command::Enter(vec![item.to_owned()]));
+        let alone = page.dice.node(page.model.live(), |node| node.runs()).unwrap();
+        let faults = [Command::IsolateOrRejoin(alone), Command::RepairAll, Command::StartAll];
+        for (command, longest_ms) in lines.into_iter().chain(faults).zip([30, 30, 200, 900, 100, 1]) {
+            page.send(command);
+            let ms = page.dice.below(longest_ms);
+            page.frame(ms as f64);
+        }
+        page.wait_until("all answers", |page| page.model.clients().are_idle());
+        page.wait(500.0);
+        assert_eq!(page.model.shown_queue().unwrap().items, [42, 1, 2, 3], "seed {seed}");
+    }
+}
+
+#[test]
+fn a_script_beyond_the_limit_of_waiting_calls_is_refused_at_once_and_the_others_after_half_a_minute() {
+    let mut page = Page::calm(0, 1);
+    page.send(Command::CrashOrStart(NodeId(1)));
+    let call = |page: &mut Page| Command::Script(page.ticket(), ScriptCall::Submit("qsize 1".to_owned())).into();
+    let calls = Vec::from_iter((0..10_005).map(|_| call(&mut page)));
+    page.run_task(calls);
+    let count = |page: &Page, words: &str| {
+        let says = |replies: &&Vec<Reply>| matches!(&replies[..], [Reply::Outcome(only)] if only.text.contains(words));
+        page.replies.values().filter(says).count()
+    };
+    assert_eq!(count(&page, "Overloaded"), 5);
+    (0..62).for_each(|_| page.frame(500.0));
+    assert_eq!(count(&page, "no answer within 30 s: no node runs"), 10_000);
+    page.send(Command::GiveUp);
+    assert!(page.replies.values().all(|replies| replies.len() == 1));
+    page.wait(500.0);
+    assert!(last_own_episode(&page.model).is_some() && page.model.clients().are_idle());
+}

@@ -1,0 +1,304 @@
+//! What the page promises about settings, stories, dares and reloads.
+
+use node::{Epoch, codec};
+use page::model::player::PlayerCommand;
+use page::model::{Command, LinkKind, Model};
+use page::state::settings::Settings;
+use page_protocol::{ExportKind, LIVE, Question, Request, ToRecorder};
+use raft_core::{Features, Instant};
+use story::cards::{CardRequest, WhyCard};
+use story::journal::Author;
+use story::requests::{EpisodeRequest, Link, Passage};
+use story::{Episode, Place, Tempo, headline};
+
+use super::page::Page;
+use super::progress::{Progress, State};
+use super::{Monkey, Seen};
+use crate::answers::check_answer;
+
+/// What only the monkey's own moves may change.
+pub(super) struct Expected {
+    settings: Settings,
+    features: Features,
+    epoch: Epoch,
+    /// The beginnings of the person's episodes in the live story.
+    own_episodes: Vec<Instant>,
+}
+
+impl Expected {
+    pub(super) fn of(page: &Page) -> Expected {
+        Expected {
+            settings: page.site.settings,
+            features: page.model.live().options.features,
+            epoch: page.model.home().epoch,
+            own_episodes: Vec::new(),
+        }
+    }
+}
+
+fn is_own(episode: &&Episode) -> bool {
+    episode.author == Some(Author::Person)
+}
+
+/// Returns what a person sees at a sentence of the shown story.
+fn screen(page: &mut Page, place: Place) -> String {
+    page.go_to(place);
+    let model = &page.model;
+    let (cluster, viewpoint) = (model.shown(), model.viewpoint());
+    let nodes = cluster.members_only().map(|node| {
+        let terms = Vec::from_iter(node.log.iter().map(|entry| entry.term.0));
+        (node.role(), node.term().0, node.paused, &node.cut, terms)
+    });
+    let tickets = viewpoint.tickets.iter().map(|ticket| (&ticket.name, ticket.is_in_line));
+    format!(
+        "{} | {:?} | {} | {:?} | {:?} | {:?} | {:?}",
+        model.shown_at(),
+        model.shown_sentence().map(|told| told.claim.to_string()),
+        headline(cluster),
+        Vec::from_iter(nodes),
+        model.shown_queue(),
+        Vec::from_iter(tickets),
+        viewpoint.place
+    )
+}
+
+/// Returns the screens of the episode that began at an instant.
+fn screens(page: &mut Page, began: Instant, count: usize) -> Vec<String> {
+    let mut episodes = page.model.shown_story().episodes().iter();
+    let found = episodes.find(|episode| episode.began == began && is_own(episode));
+    let episode = found.unwrap_or_else(|| panic!("no episode begins at {began}"));
+    let (episode, count) = (episode.number, episode.sentences.len().min(count));
+    Vec::from_iter((1..=count).map(|told| screen(page, Place { episode, told })))
+}
+
+/// Opens a run on another person's page.
+fn reader(open: Command) -> Page {
+    let mut page = Page::calm(0, 1);
+    page.send(open);
+    page.wait_until("the story of the opened run", |page| {
+        let story = page.model.other_story();
+        story.is_some_and(|told| told.run == page.model.shown_run()) && !page.awaits_recorder()
+    });
+    page
+}
+
+/// Returns the names and notes of the runs that a person has made, apart from the live run's own name.
+fn own_runs(model: &Model) -> Vec<String> {
+    let runs = model.panel().runs.iter();
+    let branches = runs.clone().filter(|run| run.name.starts_with("Branch"));
+    let notes = runs.flat_map(|run| &run.notes).map(|(_, note)| note.clone());
+    let own_notes = notes.filter(|note| note.starts_with("note"));
+    (branches
+        .map(|run| format!("{}: {:?}", run.name, run.acts))
+        .chain(own_notes))
+    .collect()
+}
+
+impl Monkey {
+    pub(super) fn accept_features(&mut self) {
+        self.expected.features = self.page.model.live().options.features;
+    }
+
+    pub(super) fn accept_settings(&mut self) {
+        self.expected.settings = self.page.site.settings;
+    }
+
+    /// No action changes a setting for good in silence.
+    pub(super) fn check_settings(&mut self) {
+        let model = &self.page.model;
+        if model.home().epoch != self.expected.epoch {
+            // A rollback restores the extensions and the story of its instant.
+            self.expected = Expected {
+                settings: self.expected.settings,
+                ..Expected::of(&self.page)
+            };
+        }
+        assert_eq!(self.page.site.settings, self.expected.settings);
+        if model.lesson().as_ref().is_some_and(|view| view.is_live) {
+            return;
+        }
+        assert_eq!(model.live().options.features, self.expected.features);
+        assert!(model.load().is_running() || model.settings() == self.expected.settings);
+    }
+
+    /// Routine does not push the person's episodes out of the story.
+    pub(super) fn check_own_episodes(&mut self) {
+        let own = self.page.model.live_story().episodes().iter().filter(is_own);
+        let own = Vec::from_iter(own.map(|episode| episode.began));
+        assert!(own.starts_with(&self.expected.own_episodes), "{}", self.describe());
+        self.expected.own_episodes = own;
+    }
+
+    /// What belongs to a dare is shown only with its run.
+    pub(super) fn check_state_of_run(&self) {
+        let model = &self.page.model;
+        if let Some(dare) = model.dare_at_stop() {
+            let view = model.lesson().as_ref().unwrap();
+            assert_eq!(page_protocol::dare_without(dare.rule), Some(view.name.as_str()));
+            assert!(
+                !self.is_answered() || model.shown().rules.ablated() == [dare.rule],
+                "{}",
+                self.describe()
+            );
+        }
+    }
+
+    /// Returns how many moves the shown dare has, if it waits for a further one.
+    pub(super) fn moves_of_waiting_dare(&self) -> Option<usize> {
+        let dare = self.page.model.dare_at_stop()?;
+        let moves = self.moves_of_dare();
+        let is_open = dare.harm.is_none() && !dare.is_solution && moves < dare.moves_max as usize;
+        (is_open && !self.page.awaits_recorder() && !self.page.model.awaits_lesson()).then_some(moves)
+    }
+
+    fn moves_of_dare(&self) -> usize {
+        let view = self.page.model.lesson().as_ref().unwrap();
+        let mut instants = Vec::from_iter(view.bookmark.attempt.iter().map(|(at, _)| *at));
+        instants.dedup();
+        instants.len()
+    }
+
+    /// One click is one move of a dare, however many actions it has. Or a notice says why it is none.
+    pub(super) fn check_move_in_dare(&mut self, command: &Command, before: usize) {
+        if !matches!(
+            command,
+            Command::CutOrRepair | Command::CrashOrStart(_) | Command::StartAll
+        ) {
+            return;
+        }
+        for notice in self.page.model.notices().clone() {
+            self.page.send(Command::Dismiss(notice));
+        }
+        self.page.wait_for_recorder();
+        self.page.wait(500.0);
+        let is_refused = !self.page.model.notices().is_empty();
+        let moves = self.moves_of_dare();
+        assert!(
+            moves == before + 1 || (is_refused && moves == before),
+            "{command:?}: {before}, then {moves} moves"
+        );
+        self.seen.extend((!is_refused).then_some(Seen::MoveInDare));
+    }
+
+    /// A push like two earlier ones takes one sentence and at most two seconds.
+    pub(super) fn check_routine_push(&mut self) -> Option<()> {
+        let model = &self.page.model;
+        let is_watched = model.tempo() == Tempo::Reading && !self.page.browser.prefers_reduced_motion;
+        let is_alone = model.clients().are_idle() && !model.load().is_running() && !model.shows_lesson();
+        let is_calm = !model.live_story().is_open() && !model.has_cuts() && model.live().leader().is_some();
+        if self.state() != State::FullSpeed || !is_watched || !is_alone || !is_calm || self.page.awaits_recorder() {
+            return None;
+        }
+        for _ in 0..2 {
+            self.page.wait(2_600.0);
+            let watched = self.page.watch_consequence(Command::Push);
+            let (episode, all) = (&watched.episode, watched.episode.sentences.len());
+            if self.page.model.live_story().is_known(episode) && episode.usual_sentences() == all {
+                assert_eq!(watched.shown, [all], "a known push is told in full");
+                self.seen.insert(Seen::HurriedRoutine);
+            }
+        }
+        Some(())
+    }
+
+    /// The answer of *Why?* is about the fact of its sentence.
+    pub(super) fn check_why(&mut self) -> Option<()> {
+        if self.page.awaits_recorder() || self.page.model.shows_lesson() {
+            return None;
+        }
+        let (place, at) = self.recent_sentence()?;
+        let sentence = self.page.model.shown_story().sentence(place)?.clone();
+        self.page.send(PlayerCommand::GoTo(place, at));
+        self.page.wait_for_recorder();
+        let request = CardRequest::Why {
+            question: None,
+            sentence: Some(sentence.clone()),
+        };
+        let answer = self.page.ask(Question::Card(codec::encode(&request)));
+        let answer = answer.unwrap_or_else(|why| panic!("{sentence:?}: {why}"));
+        let card: WhyCard = codec::decode(&answer).unwrap();
+        if let Err(why) = check_answer(&sentence, &card) {
+            panic!("{why}");
+        }
+        self.seen.insert(Seen::Answer);
+        Some(())
+    }
+
+    /// Whatever began has its ending.
+    pub(super) fn check_endings(&self) {
+        let story = self.page.model.live_story();
+        let open = story.episodes().iter().find(|episode| episode.ended.is_none());
+        assert_eq!(open, None);
+    }
+
+    /// The live run, its file and a link show the same screen at each sentence of an episode.
+    pub(super) fn check_screens(&mut self) {
+        let all = self.page.model.live_story().episodes().to_vec();
+        let own = Vec::from_iter((0..all.len()).filter(|position| is_own(&&all[*position])));
+        let Some(position) = self.page.dice.pick(&own) else {
+            return;
+        };
+        let (began, count) = (all[position].began, all[position].sentences.len());
+        let passage = Passage::of(LIVE, &all, (position, position), self.page.model.now()).unwrap();
+        let link = self.page.ask_about_episodes(&EpisodeRequest::Link(passage, None));
+        let link: Link = codec::decode(&link).unwrap();
+        self.page.send(Request::Export(ExportKind::File));
+        self.page.wait_until("the file", |page| !page.downloads.is_empty());
+        let (name, bytes) = self.page.downloads.remove(0);
+
+        let live = screens(&mut self.page, began, count);
+        let mut of_file = reader(Command::OpenRun(ToRecorder::OpenFile { name, bytes }));
+        assert_same(&live, &screens(&mut of_file, began, count), "the file");
+        let text = link.fragment.split_once('=').unwrap().1.to_owned();
+        let mut of_link = reader(Command::OpenLink(LinkKind::Episode, text));
+        assert_same(&live, &screens(&mut of_link, began, count), "the link");
+        self.page.send(PlayerCommand::ShowPresent);
+        self.seen.insert(Seen::SameScreens);
+    }
+
+    /// What the page has accepted survives a reload: runs, notes, settings, the pace, the place in a lesson, and committed entries.
+    pub(super) fn check_reload(&mut self) {
+        self.page.wait_for_recorder();
+        self.page.wait(500.0);
+        self.check_order();
+        self.page.wait_until("the runs to be saved", |page| {
+            page.model.panel().retained.is_saved || own_runs(&page.model).is_empty()
+        });
+        let model = &self.page.model;
+        let (runs, tempo, committed) = (own_runs(model), model.tempo(), model.live().commit_index());
+        let lesson = model
+            .lesson()
+            .clone()
+            .filter(|view| !view.dare().is_some_and(|dare| dare.is_solution));
+
+        self.page.reload();
+        self.page.wait_until("the recorder", |page| page.model.panel().is_there);
+        self.page.wait(1_000.0);
+        let model = &self.page.model;
+        let restored = own_runs(model);
+        let missing = Vec::from_iter(runs.iter().filter(|run| !restored.contains(run)));
+        assert!(missing.is_empty(), "{missing:?} are lost: {:?}", model.notices());
+        self.seen.extend((!runs.is_empty()).then_some(Seen::RestoredRuns));
+        assert_eq!((model.settings(), model.tempo()), (self.expected.settings, tempo));
+        if !self.calls.has_wiped {
+            self.page.wait_until("the committed entries", |page| {
+                page.model.live().commit_index() >= committed
+            });
+        }
+        if let Some(before) = lesson {
+            let (name, now) = (&before.name, self.page.site.bookmark(&before.name));
+            let kept = (now.step, now.attempt);
+            assert_eq!(kept, (before.bookmark.step, before.bookmark.attempt), "{name}");
+        }
+        self.progress = Progress::of(&self.page);
+        self.expected = Expected::of(&self.page);
+        self.calls = self.calls.after_reload();
+    }
+}
+
+#[track_caller]
+fn assert_same(live: &[String], other: &[String], what: &str) {
+    for position in 0..live.len().max(other.len()) {
+        assert_eq!(live.get(position), other.get(position), "{what}, sentence {position}");
+    }
+}
