@@ -8,8 +8,8 @@
 //!
 //! An episode does not follow a script for its action. It tells whatever matters until the cluster has settled, has no
 //! majority, or takes too long. So a new action can close it at any time: calls and changes of the members that are still
-//! open pass to the next episode, and get their endings there. All sentences are in the order of the run.
-//! Details give way when six sentences would not suffice for the outcome (`scene`).
+//! open pass to the next episode, and get their endings there. What ends later gets an episode of its own (`waits`).
+//! All sentences are in the order of the run. Details give way when six sentences would not suffice for the outcome (`scene`).
 //!
 //! A [`Teller`](crate::Teller) feeds the story, and a [`Reader`] goes through its sentences one at a time.
 
@@ -21,6 +21,7 @@ mod events;
 mod gesture;
 mod headline;
 mod ledger;
+mod load;
 mod news;
 mod reader;
 mod recall;
@@ -28,6 +29,7 @@ mod routine;
 mod scene;
 mod suggestion;
 mod unprompted;
+mod waits;
 mod wording;
 
 use node::protocol::NodeEvent;
@@ -35,13 +37,15 @@ use raft_core::{Instant, NodeId, Role, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
-use super::diagnosis::{shortage, steady_leader};
+use super::diagnosis::{has_unseen, shortage, steady_leader};
 use super::journal::{Act, Action, Author, QueueName, just_before};
 use calls::Calls;
 pub use claim::{Caller, Claim, Detour, Objection};
 use gesture::Gesture;
 pub use headline::{Headline, headline};
 use ledger::Ledger;
+use load::LoadCount;
+pub use load::{keep_last_episodes, last_episodes};
 use news::News;
 pub use reader::{Place, Reader, Tempo};
 pub use recall::Recall;
@@ -51,12 +55,13 @@ pub use scene::keeps_log;
 use scene::{Request, Scene, Telling};
 use suggestion::Tried;
 pub use suggestion::{Suggestion, as_in_paper, tying_nodes};
+use waits::Waits;
 pub use wording::name as call_name;
 pub(crate) use wording::{NAMED_MAX, listed, named};
 
 /// The most sentences of an episode, apart from its surprises.
 pub const SENTENCES_MAX: usize = 6;
-/// Older episodes than these are dropped.
+/// The story keeps so many episodes, and so many of the person.
 const EPISODES_MAX: usize = 200;
 
 /// The episodes of a run.
@@ -69,15 +74,20 @@ pub struct Story {
     scene: Option<Scene>,
     news: News,
     pub(crate) calls: Calls,
-    /// The change of the members or of the leader that has not ended.
+    /// The change of the members or of the leader for which an episode still waits.
     request: Option<Request>,
+    waits: Waits,
+    /// Whether one of the waits has ended, and the next update can tell that.
+    owes_ending: bool,
     /// The instant at which it has taken over a [`Recall`].
     remembered_at: Option<Instant>,
     ledger: Ledger,
     tried: Tried,
     said: Said,
-    /// How many calls of the load have ended since the last sentence about them, and how many of these have failed.
-    load: (usize, usize),
+    /// The calls of the load that no episode has counted.
+    new_load: LoadCount,
+    /// Those that the last episode has counted, if it is about the load.
+    load_total: Option<LoadCount>,
     /// The timers of the nodes.
     pub(crate) timing: Timing,
     /// The queue that the stage shows.
@@ -160,7 +170,14 @@ impl Story {
         let release = held.map(|flight| Suggestion::Release(flight.id, flight.to));
         let has_held = !self.ledger.is_doubtful() && cluster.rules == Rules::default();
         let next = lengthen.or(release).or_else(|| self.tried.next(cluster, has_held));
-        next.filter(|_| !self.is_open())
+        let is_call = matches!(
+            next,
+            Some(Suggestion::Push | Suggestion::PushMany(..) | Suggestion::Pop)
+        );
+        if self.is_open() || (is_call && steady_leader(cluster).is_none() && !has_unseen(cluster)) {
+            return None;
+        }
+        next
     }
 
     /// Notes that a person has taken a rule away, so that this is not suggested again.
@@ -184,7 +201,7 @@ impl Story {
 
     /// Reports whether the mere passing of time can add a sentence.
     pub(crate) fn is_watching(&self) -> bool {
-        self.scene.is_some() || self.news.has_winner
+        self.scene.is_some() || self.news.has_winner || self.owes_ending
     }
 
     /// Begins the episode of an action that is not carried out yet.
@@ -195,9 +212,12 @@ impl Story {
         let routine = Routine::of(&scene.gesture, cluster).filter(|_| self.calls.open.is_empty());
         let episode = self.add_episode(at, scene.gesture.names(action, cluster), self.recall(cluster));
         (episode.author, episode.routine) = (Some(action.author), routine);
+        keep_last_episodes(&mut self.episodes, EPISODES_MAX);
         self.calls.add(action);
-        if let Act::Admin(request) = &scene.gesture.first {
-            self.request = Some(Request::new(request.clone(), cluster));
+        if let Act::Admin(request) = &scene.gesture.first
+            && let Some(earlier) = self.request.replace(Request::new(request.clone(), cluster))
+        {
+            self.waits.add_request(earlier);
         }
         if action.author == Author::Person {
             scene.explains_majority = matches!(scene.gesture.first, Act::Crash(_)) && !self.tried.has_lost_majority();
@@ -225,15 +245,11 @@ impl Story {
         }
     }
 
-    /// Notes that so many calls of the load have ended.
-    pub(crate) fn count_load(&mut self, count: usize, failed: usize) {
-        self.load = (self.load.0.saturating_add(count), self.load.1.saturating_add(failed));
-    }
-
     /// Adds the sentences that have come true, and ends the open episode with its consequence.
     pub(crate) fn update(&mut self, now: Instant, cluster: &Cluster) {
         self.note_round_trip(now, cluster);
         self.advance(now, cluster, false);
+        self.look_for_ending(cluster);
     }
 
     /// Ends the open episode, whether its consequence is over or not.
@@ -251,12 +267,21 @@ impl Story {
     /// Notes that all nodes start anew. Unlike a rollback, a recovery does not undo writes, but `may_lose` them.
     pub(crate) fn change_history(&mut self, at: Instant, may_lose: bool, cluster: &Cluster) {
         self.close_before(at, cluster);
-        (self.request, self.news, self.calls) = Default::default();
+        self.forget_unfinished();
         if may_lose {
             self.ledger.doubt(at)
         } else {
             self.ledger.roll_back(at)
         }
+    }
+
+    fn forget_unfinished(&mut self) {
+        self.request = None;
+        self.waits = Waits::default();
+        self.owes_ending = false;
+        self.news = News::default();
+        self.calls = Calls::default();
+        self.load_total = None;
     }
 
     /// Notes whether slow messages keep the nodes from electing a leader. Between two messages, the finding stays.
@@ -273,7 +298,8 @@ impl Story {
             episode.ended = Some(episode.ended.map_or(at, |ended| ended.min(at)));
             episode.began <= at && !(episode.heading.is_empty() && episode.sentences.is_empty())
         });
-        (self.scene, self.request, self.news, self.calls) = Default::default();
+        self.scene = None;
+        self.forget_unfinished();
         (self.has_changed, self.awaits_action) = (true, false);
     }
 
@@ -323,6 +349,7 @@ impl Story {
             news: &mut self.news,
             calls: &mut self.calls,
             request: &mut self.request,
+            waits: &mut self.waits,
             ledger: &mut self.ledger,
             drafts: Vec::new(),
         };
@@ -344,14 +371,12 @@ impl Story {
             began = began.max(last.last_instant());
             last.ended = last.ended.min(Some(began));
         }
-        self.episodes
-            .drain(..self.episodes.len().saturating_sub(EPISODES_MAX - 1));
+        self.load_total = None;
         (self.count, self.has_changed) = (self.count + 1, true);
         self.said = Said {
             anything: true,
             ..Said::default()
         };
-        let position = self.episodes.len();
         self.episodes.push(Episode {
             number: self.count,
             title,
@@ -363,6 +388,8 @@ impl Story {
             ended: None,
             sentences: Vec::new(),
         });
+        keep_last_episodes(&mut self.episodes, EPISODES_MAX);
+        let position = self.episodes.len() - 1;
         &mut self.episodes[position]
     }
 

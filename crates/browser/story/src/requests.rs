@@ -85,6 +85,32 @@ impl Passage {
         Some(Passage { until: end, ..passage })
     }
 
+    /// Returns the first and the last position of an episode. One that only tells a late consequence comes with the one before it.
+    pub fn with_cause(all: &[Episode], position: usize) -> (usize, usize) {
+        let is_consequence = |episode: &Episode| match episode.sentences.first().map(|told| &told.claim) {
+            Some(Claim::Violated { .. }) => true,
+            Some(Claim::StepsDown { .. }) => episode.heading.is_empty(),
+            _ => false,
+        };
+        if all.get(position).is_some_and(is_consequence) {
+            return (position.saturating_sub(1), position);
+        }
+        (position, position)
+    }
+
+    /// Returns the first and the last position that *Copy link* chooses while an episode is shown.
+    ///
+    /// The sum of a load gives way to the last episode of the person, or else to the last one about anything else.
+    pub fn to_share(all: &[Episode], shown: usize) -> (usize, usize) {
+        if !all.get(shown).is_some_and(Episode::is_load) {
+            return Passage::with_cause(all, shown);
+        }
+        let earlier = &all[..shown];
+        let by_person = earlier.iter().rposition(Episode::is_by_person);
+        let other = earlier.iter().rposition(|episode| !episode.is_load());
+        Passage::with_cause(all, by_person.or(other).unwrap_or(shown))
+    }
+
     /// Returns the position of the episode that ends the election which this one causes. For example, a push right after a cut tells the
     /// election on the far side. Without such an election, returns the given position.
     pub fn end_of_election(all: &[Episode], position: usize) -> usize {

@@ -47,11 +47,12 @@ impl Journal {
             .open_calls(at)
             .into_iter()
             .filter(|call| is_own(call.action.author));
-        let tickets = own.map(|call| Ticket {
+        let tickets = own.enumerate().map(|(position, call)| Ticket {
             id: call.action.id,
             name: call_name(call.operation),
             beside: call.action.beside,
-            is_in_line: call.client.is_none(),
+            // The first call can lack a client, too, while its queue is being created.
+            is_in_line: call.client.is_none() && position > 0,
         });
         let setup = self.setup_at(at).unwrap_or_default();
         Viewpoint {

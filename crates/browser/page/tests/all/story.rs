@@ -3,7 +3,9 @@
 mod causes;
 mod cut;
 mod diary;
+mod endings;
 mod golden;
+mod load;
 mod network;
 mod one_story;
 mod oracle;
@@ -33,7 +35,15 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests have them: `Protects`, which needs a rule off, is in those of the dares.
-const NOT_DRAWN: [&str; 6] = ["Set", "Protects", "AnsweredMany", "Stretched", "Unseen", "Violated"];
+const NOT_DRAWN: [&str; 7] = [
+    "Set",
+    "Protects",
+    "AnsweredMany",
+    "Stretched",
+    "Unseen",
+    "Violated",
+    "InLine",
+];
 /// No text may have one of these.
 const BANNED: [&str; 10] = [
     "trial",

@@ -22,7 +22,7 @@ use crate::run::{GOES_ON, Run};
 const TOLD_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// The most bytes that the recorder replays for the story of a saved visit. It tells a file only once, so it can afford a higher limit.
 const VISIT_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// The most episodes that are sent: the last ones.
+/// So many of the last episodes are sent, and so many of the person.
 const EPISODES_MAX: usize = 60;
 /// The recorder replays so many steps at once, enough for a new branch. It replays the rest in small steps.
 const FIRST_STEPS: usize = 16_000;
@@ -296,7 +296,7 @@ impl Recording {
                 .teller
                 .finish(until, violation_of(run).filter(|_| subject.is_violated)),
         };
-        episodes.drain(..episodes.len().saturating_sub(EPISODES_MAX));
+        story::keep_last_episodes(&mut episodes, EPISODES_MAX);
         let leaves_link = run.linked.as_ref().map_or_else(
             || self.lineage(run, until).any(|(part, _)| part.linked.is_some()),
             |linked| linked.change.is_some(),

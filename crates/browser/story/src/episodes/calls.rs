@@ -50,7 +50,7 @@ impl Call {
     }
 
     /// Returns the statement that it has no result.
-    pub(super) fn waits(&self, cluster: &Cluster) -> Claim {
+    fn waits(&self, cluster: &Cluster) -> Claim {
         match self.stranded_with(cluster) {
             Some(Tally { count, all, .. }) => Claim::Stranded {
                 operation: self.operation.clone(),
@@ -63,7 +63,7 @@ impl Call {
     }
 
     /// Returns the statement that it has no result, without a reason.
-    pub(super) fn keeps_trying(&self) -> Claim {
+    fn keeps_trying(&self) -> Claim {
         Claim::Waits {
             caller: self.caller,
             operation: self.operation.clone(),
@@ -242,6 +242,38 @@ impl Calls {
     /// Returns the last call without a result.
     pub(super) fn waiting(&self) -> Option<&Call> {
         self.open.iter().rfind(|call| call.result.is_none())
+    }
+
+    /// Returns the statement that a call has no result, with the reason if that is an earlier call or a cut.
+    pub(super) fn wait_of(&self, id: ActionId, cluster: &Cluster) -> Option<Claim> {
+        let call = self.open.iter().find(|call| call.id == id)?;
+        Some(self.in_line(call, cluster).unwrap_or_else(|| call.waits(cluster)))
+    }
+
+    /// Returns the statement that the last call without a result has none, or that it waits for an earlier one.
+    pub(super) fn last_wait(&self, cluster: &Cluster) -> Option<Claim> {
+        let call = self.waiting()?;
+        Some(self.in_line(call, cluster).unwrap_or_else(|| call.keeps_trying()))
+    }
+
+    /// Returns the statement that a call waits for an earlier one of its side, if no client has taken it for that reason.
+    fn in_line(&self, call: &Call, cluster: &Cluster) -> Option<Claim> {
+        if call.client.is_some() {
+            return None;
+        }
+        let side = call.beside.map(|id| cluster.side_of(id));
+        let is_ahead = |other: &&Call| {
+            let shares_side = match (&side, other.beside) {
+                (Some(side), Some(id)) => side.contains(&id),
+                (side, beside) => side.is_none() && beside.is_none(),
+            };
+            shares_side && other.result.is_none() && other.caller == call.caller
+        };
+        let mut earlier = self.open.iter().take_while(|other| other.id != call.id);
+        Some(Claim::InLine {
+            operation: call.operation.clone(),
+            first: earlier.find(is_ahead)?.operation.clone(),
+        })
     }
 
     /// Removes the oldest call with a result other than `own`, and returns the statement about it. Unless that `is_urgent`, it waits for

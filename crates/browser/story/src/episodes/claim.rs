@@ -209,7 +209,7 @@ pub enum Claim {
     AnsweredMany { count: usize, failed: usize },
     /// The client has no result for the operation.
     Waits { caller: Caller, operation: Operation },
-    /// The reader has no result, and only `count` of `all` voters work on its side. Without `is_taken`, none of them
+    /// The reader has no result, and only `count` of `all` voters work on the side of the call. Without `is_taken`, none of them
     /// leads or has stored the operation.
     Stranded {
         operation: Operation,
@@ -287,10 +287,14 @@ pub enum Claim {
         node: Option<NodeId>,
         rival: Option<NodeId>,
     },
+    /// No client has taken the operation, because the earlier call `first` of the same side has no result.
+    InLine { operation: Operation, first: Operation },
+    /// The node was said to lag or to rejoin. Now it follows the leader, and has its committed entries.
+    Level { node: NodeId, leader: NodeId },
 }
 
 impl Claim {
-    /// Reports whether it tells of a failed candidacy, of dropped or protected entries or of an answer. These never give way when room is short.
+    /// Reports whether it tells of a failed candidacy or request, of dropped or protected entries or of an answer. These never give way when room is short.
     pub(crate) fn is_surprise(&self) -> bool {
         self.dropped_entry().is_some()
             || matches!(
@@ -299,6 +303,7 @@ impl Claim {
                     | Claim::Refuses { .. }
                     | Claim::Loses { .. }
                     | Claim::Protects { .. }
+                    | Claim::Declines { .. }
                     | Claim::Answered { .. }
             )
     }
@@ -366,6 +371,7 @@ impl Claim {
             | C::Disturbed { node, .. }
             | C::Stretched { leader: node, .. }
             | C::Lost { leader: node, .. }
+            | C::Level { node, .. }
             | C::Lags { node, .. } => Some(*node),
             C::Violated { node, .. } => *node,
             C::Links { .. }
@@ -375,6 +381,7 @@ impl Claim {
             | C::Answered { .. }
             | C::AnsweredMany { .. }
             | C::Waits { .. }
+            | C::InLine { .. }
             | C::Split { .. }
             | C::Pending
             | C::Stranded { .. }

@@ -5,7 +5,6 @@ use node::protocol::{ITEMS_SHOWN_MAX, MessageSummary};
 use raft_core::{Duration, Instant, LogIndex, Payload, Role, Timing};
 
 use super::Sentence;
-use super::calls::Call;
 use super::claim::Claim;
 use super::ledger::{LeaderFinding, write_id};
 use super::scene::{Rank, Telling};
@@ -131,8 +130,8 @@ impl<'a> Telling<'a> {
         self.tell_earlier_answers(true);
         self.tell_own_answer();
         let is_call = matches!(self.scene.gesture.first, Act::Call(_));
-        let waiting = self.calls.waiting().filter(|_| self.has_room(Rank::Answer));
-        let Some(waits) = waiting.map(Call::keeps_trying) else {
+        let waiting = self.calls.last_wait(self.cluster);
+        let Some(waits) = waiting.filter(|_| self.has_room(Rank::Answer)) else {
             return self.tell(Rank::Last, why);
         };
         let (first, last) = if is_call { (why, waits) } else { (waits, why) };
@@ -250,7 +249,7 @@ impl<'a> Telling<'a> {
         if let Some(outcome) = self.call_outcome().or_else(|| self.request_outcome(leader)) {
             return outcome;
         }
-        if let Some(waits) = self.calls.waiting().map(Call::keeps_trying) {
+        if let Some(waits) = self.calls.last_wait(self.cluster) {
             self.tell(Rank::Answer, waits);
         }
         if let Some(node) = lagging {
@@ -325,7 +324,7 @@ impl<'a> Telling<'a> {
         let (cluster, own_call) = (self.cluster, self.scene.action);
         let call = self.calls.of(own_call)?;
         let Some(answered) = call.answer(cluster) else {
-            return Some(call.waits(cluster));
+            return self.calls.wait_of(own_call, cluster);
         };
         let has_applied = |node: &&Node| {
             node.is_up() && call.applied_by.is_some_and(|index| applied(node) >= index) && node.term() == cluster.term()
@@ -344,22 +343,16 @@ impl<'a> Telling<'a> {
         Some(outcome)
     }
 
-    /// Returns what has become of a change of the members, and forgets the request.
+    /// Returns what has become of a change of the members. No later episode waits for the request.
     fn request_outcome(&mut self, leader: &Node) -> Option<Claim> {
         let request = self.request.take()?;
         let is_own = matches!(self.scene.gesture.first, Act::Admin(_));
         let outcome = if request.is_fulfilled(self.cluster) {
-            let &(node, standing) = goals(&request.body).first()?;
-            let all = self.cluster.tally_for(leader, &|_| true);
-            Claim::Members {
-                node,
-                standing,
-                needed: all.needed,
-                voters: all.all,
-            }
+            request.outcome(self.cluster, leader)?
         } else {
             Claim::Unfinished
         };
+        self.waits.add_request(request);
         if is_own {
             return Some(outcome);
         }

@@ -1,7 +1,6 @@
 //! Chooses the events of nodes that the open episode tells.
 
 use ftqueue::Operation;
-use node::protocol::AdminRequest;
 use raft_core::{
     AppendRefusal, Configuration, Event, FollowReason, IgnoreReason, Instant, LeadershipEvent, MembershipEvent, NodeId,
     Role, Standing, Term, VoteRefusal,
@@ -318,34 +317,16 @@ impl Telling<'_> {
 
     /// Drafts the steps of the change that a person has asked for.
     fn draft_request(&mut self, at: Instant, node: &Node, event: &Event) {
-        let Some(request) = self.request.as_ref().map(|request| &request.body) else {
-            return;
-        };
-        let is_transfer = matches!(request, AdminRequest::TransferLeadership(_));
-        let has_failed = match event {
-            Event::Leadership(LeadershipEvent::TransferFailed(_)) => is_transfer,
-            Event::Membership(MembershipEvent::ChangeRefused(_)) => !is_transfer,
-            _ => false,
-        };
-        if has_failed {
-            *self.request = None;
-            self.draft(
-                at,
-                node.term(),
-                Rank::Turn,
-                1,
-                Claim::Declines {
-                    node: node.id,
-                    is_transfer,
-                },
-            );
+        if let Some(claim) = self.waits.refuse(self.request, node.id, event) {
+            self.draft(at, node.term(), Rank::Turn, usize::MAX, claim);
         } else if let Event::Membership(MembershipEvent::ConfigurationAdopted {
             configuration,
             went_back: false,
             ..
         }) = event
             && self.scene.leading.contains(&node.id)
-            && let Some(&(named, _)) = goals(request).first()
+            && let Some(request) = &self.request
+            && let Some(&(named, _)) = goals(&request.body).first()
             && let Some(claim) = change_step(node.id, named, configuration)
         {
             self.draft(at, node.term(), Rank::Detail, 1, claim);

@@ -3,6 +3,8 @@
 use node::protocol::{MessageSummary, NodeEvent};
 use raft_core::{AppendRefusal, Duration, Event, FollowReason, IgnoreReason, Instant, LogIndex, NodeId, Term, Timing};
 
+use super::waits::is_refusal;
+
 /// The most events of each kind that are kept. Further ones go untold.
 const EVENTS_MAX: usize = 1024;
 /// A timeout belongs to an election if it is at most so many of the longest timeouts earlier.
@@ -74,11 +76,8 @@ impl News {
 
     fn add_event(&mut self, node: NodeId, at: Instant, event: &Event, is_open: bool) {
         let is_needed = match event {
-            Event::BecameLeader { .. }
-            | Event::BecameCandidate { .. }
-            | Event::ElectionTimedOut { .. }
-            | Event::Truncated { .. } => true,
-            _ if is_resignation(event) => true,
+            Event::BecameLeader { .. } | Event::BecameCandidate { .. } | Event::ElectionTimedOut { .. } => true,
+            _ if is_loss(event) => true,
             Event::BecameFollower { .. }
             | Event::BecamePreCandidate { .. }
             | Event::VoteRefused { .. }
@@ -116,20 +115,16 @@ impl News {
         std::mem::take(&mut self.events)
     }
 
-    /// Removes the events in which a leader resigns because no majority answers, or a node drops entries. Returns them.
+    /// Removes the events in which a leader resigns because no majority answers, a node drops entries, or a request fails. Returns them.
     pub(super) fn take_losses(&mut self) -> Vec<(Instant, NodeId, Event)> {
-        self.events
-            .extract_if(.., |(.., event)| {
-                is_resignation(event) || matches!(event, Event::Truncated { .. })
-            })
-            .collect()
+        self.events.extract_if(.., |(.., event)| is_loss(event)).collect()
     }
 
     /// Reports whether a further event may get an episode of its own.
     pub(super) fn has_more(&self) -> bool {
-        self.events.iter().any(|(.., event)| {
-            is_resignation(event) || matches!(event, Event::BecameLeader { .. } | Event::Truncated { .. })
-        })
+        self.events
+            .iter()
+            .any(|(.., event)| is_loss(event) || matches!(event, Event::BecameLeader { .. }))
     }
 
     /// Returns the next election whose winner has committed an entry, or has led for the time `wait`.
@@ -173,12 +168,14 @@ impl News {
     }
 }
 
-fn is_resignation(event: &Event) -> bool {
-    matches!(
-        event,
-        Event::BecameFollower {
-            reason: FollowReason::NoMajority { .. },
-            ..
-        }
-    )
+fn is_loss(event: &Event) -> bool {
+    is_refusal(event)
+        || matches!(
+            event,
+            Event::Truncated { .. }
+                | Event::BecameFollower {
+                    reason: FollowReason::NoMajority { .. },
+                    ..
+                }
+        )
 }

@@ -5,7 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Story;
 use super::ledger::WriteId;
+use super::load::LoadCount;
 use super::scene::Request;
+use super::waits::Waits;
 use crate::cluster::Cluster;
 use crate::journal::ActionId;
 
@@ -15,11 +17,25 @@ use crate::journal::ActionId;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Recall {
     calls: Vec<RecalledCall>,
-    request: Option<Request>,
+    unfinished: Unfinished,
     hidden_writes: Vec<(LogIndex, WriteId)>,
     may_have_lost: bool,
     has_lost_majority: bool,
     said: Said,
+}
+
+/// What goes on beside the calls. The first two variants have the bytes of an `Option<Request>`, which released links store here.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+enum Unfinished {
+    #[default]
+    Nothing,
+    Request(Request),
+    More {
+        request: Option<Request>,
+        waits: Waits,
+        /// Whether the last episode sums up a load.
+        follows_load: bool,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -56,11 +72,23 @@ impl Story {
                     entry: call.entry,
                 })
                 .collect(),
-            request: self.request.clone(),
+            unfinished: self.unfinished(),
             hidden_writes,
             may_have_lost,
             has_lost_majority: self.tried.has_lost_majority(),
             said: self.said,
+        }
+    }
+
+    fn unfinished(&self) -> Unfinished {
+        let request = self.request.clone();
+        if self.waits == Waits::default() && self.load_total.is_none() {
+            return request.map_or(Unfinished::Nothing, Unfinished::Request);
+        }
+        Unfinished::More {
+            request,
+            waits: self.waits.clone(),
+            follows_load: self.load_total.is_some(),
         }
     }
 
@@ -71,7 +99,20 @@ impl Story {
                 (call.beside, call.entry) = (recalled.beside, recalled.entry);
             }
         }
-        (self.request, self.said) = (recall.request.clone(), recall.said);
+        match recall.unfinished.clone() {
+            Unfinished::Nothing => {}
+            Unfinished::Request(request) => self.request = Some(request),
+            Unfinished::More {
+                request,
+                waits,
+                follows_load,
+            } => {
+                self.request = request;
+                self.waits = waits;
+                self.load_total = follows_load.then(LoadCount::default);
+            }
+        }
+        self.said = recall.said;
         self.remembered_at = Some(now);
         self.ledger.remember(&recall.hidden_writes, recall.may_have_lost, now);
         if recall.has_lost_majority {
@@ -79,5 +120,6 @@ impl Story {
         }
         self.ledger.note(now, cluster);
         self.calls.find_entries(cluster);
+        self.look_for_ending(cluster);
     }
 }

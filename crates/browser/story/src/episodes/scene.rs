@@ -9,6 +9,7 @@ use super::claim::Claim;
 use super::gesture::Gesture;
 use super::ledger::Ledger;
 use super::news::News;
+use super::waits::Waits;
 use super::{Episode, SENTENCES_MAX, Sentence};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, steady_leader, strength, works};
@@ -136,6 +137,7 @@ pub(super) struct Telling<'a> {
     pub(super) news: &'a mut News,
     pub(super) calls: &'a mut Calls,
     pub(super) request: &'a mut Option<Request>,
+    pub(super) waits: &'a mut Waits,
     pub(super) ledger: &'a mut Ledger,
     /// The sentences about events of this update, in the order of their instants.
     pub(super) drafts: Vec<(Instant, Term, Rank, Claim)>,
@@ -166,7 +168,8 @@ impl Telling<'_> {
     /// Gives an action a sentence if the next one comes before it has had any effect.
     fn tell_if_untold(&mut self) {
         let is_about_action = |told: &Claim| !matches!(told, Claim::Answered { .. });
-        let claim = match self.calls.of(self.scene.action).map(|call| call.waits(self.cluster)) {
+        let claim = match self.calls.wait_of(self.scene.action, self.cluster) {
+            Some(in_line @ Claim::InLine { .. }) => in_line,
             Some(waits) if self.told(&is_about_action) == 0 => waits,
             None if self.episode.sentences.is_empty() => Claim::Pending,
             _ => return,
@@ -313,6 +316,7 @@ impl Telling<'_> {
         let is_late = rank == Rank::Detail && self.episode.sentences.last().is_some_and(|last| last.at > at);
         let wins = |claim: &Claim| matches!(claim, Claim::Wins { .. });
         if (claim.is_surprise() || wins(&claim) || rank == Rank::Last || self.has_room(rank)) && !is_late {
+            self.waits.note(&claim);
             self.episode.sentences.push(Sentence { at, term, claim });
         }
     }

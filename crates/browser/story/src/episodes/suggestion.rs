@@ -7,7 +7,7 @@ use raft_core::{Feature, Features, NodeId, Role, Standing};
 use super::gesture::Gesture;
 use super::scene::{cut_links, keeps_log};
 use crate::cluster::{Cluster, Node, RunState, Side};
-use crate::diagnosis::{is_starting, shortage, works};
+use crate::diagnosis::{Shortage, is_starting, shortage, strength, works};
 use crate::journal::Act;
 use crate::members::goals;
 
@@ -276,7 +276,13 @@ impl Tried {
         // The experiments with pre-vote are about what the repair does.
         let is_about_calls = !matches!(self.last, Some(Step::Disturb | Step::KeepPeace));
         let sides = Some(cluster.sides()).filter(|sides| sides.len() == 2 && is_about_calls)?;
-        let is_untried = |side: &&Side| !self.called_beside.iter().any(|id| side.nodes.contains(id));
+        // A push may fail because of the cut, but not because nodes are down.
+        if matches!(shortage(cluster), Some(Shortage::TooFew { .. })) {
+            return None;
+        }
+        let is_untried = |side: &&Side| {
+            strength(cluster, &side.nodes).count > 0 && !self.called_beside.iter().any(|id| side.nodes.contains(id))
+        };
         let mut untried = sides.iter().filter(is_untried).peekable();
         untried.peek()?;
         if untried.any(|side| side.nodes.contains(&beside)) {

@@ -1,4 +1,4 @@
-//! Tells what happens while no episode is open: elections, dropped entries, late answers, and the need for a recovery.
+//! Tells what happens while no episode is open: elections, dropped entries, late answers and endings, a load, and the need for a recovery.
 
 use node::client::Failure;
 use raft_core::{Duration, Event, Instant, Term};
@@ -6,6 +6,7 @@ use raft_core::{Duration, Event, Instant, Term};
 use super::claim::Claim;
 use super::events::losers;
 use super::news::Election;
+use super::scene::Request;
 use super::{Recall, Sentence, Story, ending};
 use crate::cluster::Cluster;
 
@@ -25,9 +26,10 @@ impl Story {
             return;
         }
         self.tell_losses(cluster);
-        // The first episode of a link can owe the ending of a change, although no episode is open before it.
-        if self.remembered_at != Some(now) {
-            self.request.take_if(|open| open.is_fulfilled(cluster));
+        // The first episode of a link can owe an ending, although no episode is open before it.
+        let may_end = self.remembered_at != Some(now);
+        if may_end && let Some(request) = self.request.take_if(|open| open.is_fulfilled(cluster)) {
+            self.waits.add_request(request);
         }
         while self.calls.open.iter().any(|call| call.result.is_some())
             && let recall = self.recall(cluster)
@@ -48,11 +50,10 @@ impl Story {
             );
             self.add_sentence(now, cluster.term(), claim);
         }
-        if let (count @ 2.., failed) = self.load {
-            self.load = (0, 0);
-            self.add_closed(now, "many requests", "Clients send many requests", self.recall(cluster));
-            self.add_sentence(now, cluster.term(), Claim::AnsweredMany { count, failed });
+        if may_end && !is_cut_short {
+            self.tell_endings(now, cluster);
         }
+        self.tell_load(now, cluster);
         // After a reload, no action has led to this.
         if !self.said.lacks_data
             && let Some(claim) = ending::awaited_recovery(cluster)
@@ -60,6 +61,22 @@ impl Story {
             self.add_closed(now, "data is lost", "", self.recall(cluster));
             self.add_sentence(now, cluster.term(), claim);
         }
+    }
+
+    /// Adds an episode for each wait that has ended.
+    fn tell_endings(&mut self, now: Instant, cluster: &Cluster) {
+        self.waits.forget_needless(cluster);
+        while let Some((title, claim)) = self.waits.due_ending(cluster) {
+            self.add_closed(now, title, "", self.recall(cluster));
+            self.add_sentence(now, cluster.term(), claim);
+        }
+    }
+
+    /// Notes whether a wait has ended that is not told yet. A cluster at rest reports nothing that would cause another update.
+    pub(super) fn look_for_ending(&mut self, cluster: &Cluster) {
+        let is_fulfilled = |request: &Request| request.is_fulfilled(cluster);
+        self.owes_ending = self.scene.is_none()
+            && (self.request.as_ref().is_some_and(is_fulfilled) || self.waits.due_ending(cluster).is_some());
     }
 
     fn tell_election(&mut self, won: &Election, now: Instant, cluster: &Cluster) {
@@ -89,12 +106,18 @@ impl Story {
         }
     }
 
-    /// Tells that a node drops entries, and that an old leader has stopped leading if the last episode has said that it still leads.
+    /// Tells that a node drops entries or refuses a request, and that an old leader has stopped leading if the last episode has said that it still leads.
     fn tell_losses(&mut self, cluster: &Cluster) {
         for (at, node, event) in self.news.take_losses() {
+            let recall = self.recall(cluster);
+            if let Some(claim) = self.waits.refuse(&mut self.request, node, &event) {
+                self.add_closed(at, "change refused", "", recall);
+                self.add_sentence(at, cluster.term(), claim);
+                continue;
+            }
             match event {
                 Event::BecameFollower { term, .. } if self.said.believer == Some(node) => {
-                    self.add_closed(at, &format!("{node} stops leading"), "", self.recall(cluster));
+                    self.add_closed(at, &format!("{node} stops leading"), "", recall);
                     self.add_sentence(at, term, Claim::StepsDown { node, newer: None });
                 }
                 Event::Truncated {
@@ -105,7 +128,7 @@ impl Story {
                 } if our_term != leader_term
                     && !self.said.dropped.is_some_and(|told| (from..=last).contains(&told)) =>
                 {
-                    self.add_closed(at, "entries replaced", "", self.recall(cluster));
+                    self.add_closed(at, "entries replaced", "", recall);
                     for claim in self.calls.overwritten(node, our_term, from, last) {
                         self.add_sentence(at, cluster.term(), claim);
                     }
@@ -122,6 +145,7 @@ impl Story {
     }
 
     pub(super) fn add_sentence(&mut self, at: Instant, term: Term, claim: Claim) {
+        self.waits.note(&claim);
         if let Some(episode) = self.episodes.last_mut() {
             episode.ended = episode.ended.max(Some(at));
             episode.sentences.push(Sentence { at, term, claim });

@@ -253,6 +253,14 @@ fn text(claim: &Claim) -> String {
             Caller::Reader => format!("“{}” has no answer yet. The page keeps trying.", name(operation)),
             Caller::Client => format!("“{}” has no answer yet. The client keeps trying.", name(operation)),
         },
+        C::InLine { operation, first } => {
+            format!(
+                "“{}” waits its turn: “{}” has no answer yet.",
+                name(operation),
+                name(first)
+            )
+        }
+        // The person can go to the other side while this is shown.
         C::Stranded {
             operation,
             count,
@@ -261,9 +269,9 @@ fn text(claim: &Claim) -> String {
         } => {
             let name = name(operation);
             if *is_taken {
-                format!("“{name}” waits: on your side, {count} of {all} is no majority.")
+                format!("“{name}” waits: on its side, {count} of {all} is no majority.")
             } else {
-                format!("No leader here takes “{name}”: {count} of {all} nodes cannot elect one.")
+                format!("“{name}” finds no leader on its side: {count} of {all} nodes cannot elect one.")
             }
         }
 
@@ -367,6 +375,7 @@ fn text(claim: &Claim) -> String {
             format!("Votes need {round_trip_ms} ms to return. {leader} has stretched its timeout to {timeout_ms} ms.")
         }
         C::Lags { node, leader } => format!("{node} has not caught up with {leader} yet."),
+        C::Level { node, leader } => format!("{node} has caught up with {leader}."),
         C::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
         C::Violated { guarantee, node, rival } => {
             let guarantee = guarantee.name();

@@ -51,7 +51,7 @@ pub(crate) fn open() {
                 let ends = if is_lesson {
                     (0, episodes.all.len() - 1)
                 } else {
-                    episodes.with_cause(episodes.shown)
+                    Passage::to_share(&episodes.all, episodes.shown)
                 };
                 sharing.episodes.set(episodes);
                 sharing.choose(ends);

@@ -137,15 +137,14 @@ fn axis(model: &Model) -> FoldedAxis {
     }
     let (story, now) = (model.shown_story(), model.story_end());
     let (all, pointed_at) = (story.episodes(), pointed_at(model));
-    let spans = all[all.len().saturating_sub(pointed_at.unwrap_or(EPISODES_SHOWN))..]
-        .iter()
-        .map(|episode| Span {
-            number: episode.number,
-            from: episode.began,
-            busy_from: model.shown_lanes().first_message(episode.began).unwrap_or(now),
-            until: episode.ended.unwrap_or(now),
-            title_px: title_width(&translated(&episode.title)) + TITLE_GAP_PX,
-        });
+    let first = all.len().saturating_sub(pointed_at.unwrap_or(all.len()));
+    let spans = story::last_episodes(&all[first..], EPISODES_SHOWN).map(|episode| Span {
+        number: episode.number,
+        from: episode.began,
+        busy_from: model.shown_lanes().first_message(episode.began).unwrap_or(now),
+        until: episode.ended.unwrap_or(now),
+        title_px: title_width(&translated(&episode.title)) + TITLE_GAP_PX,
+    });
     let axis = FoldedAxis::new(spans, now, GUTTER_PX + TITLE_GAP_PX);
     match pointed_at.and_then(|_| body()) {
         Some(body) => axis.squeezed(f64::from(body.client_width()) - NOW_PX),

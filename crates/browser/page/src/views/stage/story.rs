@@ -41,8 +41,8 @@ pub(crate) fn StoryPanel() -> impl IntoView {
         let all = story.episodes();
         let first_own = model.other_story().map_or(u32::MAX, |other| other.first_own);
         let live_count = all.partition_point(|episode| episode.number < first_own);
-        all[live_count.saturating_sub(EPISODES_SHOWN)..]
-            .iter()
+        story::last_episodes(&all[..live_count], EPISODES_SHOWN)
+            .chain(&all[live_count..])
             .map(episode)
             .collect()
     }));

@@ -2,14 +2,19 @@
 
 use ftqueue::Label;
 use node::protocol::NodeEvent;
+use page::state::stage::live_story::Input;
 use page::state::stage::queue_items::coming_queue;
 use raft_core::{Duration, Instant, NodeId};
+use rand::SeedableRng;
+use rand::rngs::ChaCha8Rng;
+use story::journal::{Action, ActionId, Author, Record};
 use story::{Act, Suggestion};
 
+use super::diary::Called;
 use super::reading::{last_action, push, with_an_item};
 use super::slow_motion::REST;
 use super::stage::{Stage, repair, split};
-use super::{check_texts, faults_of_form};
+use super::{Dice, check_texts, faults_of_form};
 
 /// Cuts the leader and the next node off. Returns the leader and a node of the other side.
 fn cut(stage: &mut Stage) -> (NodeId, NodeId) {
@@ -51,7 +56,7 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
         );
         assert!(story.starts_with(&start), "seed {seed}: {story}");
         assert!(
-            story.ends_with("on your side, 2 of 5 is no majority."),
+            story.ends_with("on its side, 2 of 5 is no majority."),
             "seed {seed}: {story}"
         );
         assert_eq!(next(stage, old), Some(Suggestion::ChangeSides));
@@ -133,7 +138,8 @@ fn after_the_old_leader_has_stepped_down_the_story_says_why_nobody_takes_a_push(
         let (old, _) = cut(stage);
         assert!(told(stage).contains(&format!("{old} leads, but its side has only 2 of 5 nodes.")));
         push_beside(stage, old, 7);
-        let why = "You pushed 7 on the small side: No leader here takes “push 7”: 2 of 5 nodes cannot elect one.";
+        let why =
+            "You pushed 7 on the small side: “push 7” finds no leader on its side: 2 of 5 nodes cannot elect one.";
         assert_eq!(told(stage), why, "seed {seed}");
     });
 }
@@ -177,5 +183,148 @@ fn the_retries_of_the_client_add_no_sentence_and_no_ticket() {
         assert_eq!(told(stage), first);
         assert!(requests(stage) > tries);
         assert_eq!(stage.live.journal.viewpoint(Instant::NEVER).tickets.len(), 1);
+    });
+}
+
+#[test]
+fn the_caption_about_a_waiting_push_holds_on_both_sides() {
+    with_an_item(8, |stage, seed| {
+        let (old, other) = cut(stage);
+        // The old leader still takes the push, or has stepped down.
+        stage.run(Duration(seed % 2 * 2 * REST.0));
+        push_beside(stage, old, 7);
+        told(stage);
+        stage.live.take(stage.page_now(), Input::Record(Record::Place(other)));
+        let story = told(stage);
+        assert!(story.contains("2 of 5"), "seed {seed}: {story}");
+        assert!(
+            !story.contains("your side") && !story.contains(" here "),
+            "seed {seed}: {story}"
+        );
+    });
+}
+
+/// Reports whether a push beside a node can succeed, or fails only because of the cut.
+pub(super) fn is_push_worthwhile(stage: &Stage, beside: NodeId) -> bool {
+    let runs = |id: &NodeId| stage.diary.truth.present(*id).is_some_and(|state| !state.status.paused);
+    let members = stage.cluster.members();
+    let running = members.iter().filter(|id| runs(id)).count();
+    2 * running > members.len() && stage.diary.side_of(beside).iter().any(runs)
+}
+
+#[test]
+fn a_suggested_push_can_succeed_or_fails_because_of_the_cut() {
+    let mut pushes = 0;
+    with_an_item(60, |stage, seed| {
+        let mut dice = Dice(ChaCha8Rng::seed_from_u64(seed));
+        cut(stage);
+        while let Some(id) = dice.node(&stage.cluster, |node| node.runs() && !node.paused) {
+            for beside in stage.cluster.members() {
+                let own = stage.diary.side_of(beside);
+                let place = match stage.story().suggestion_at_cut(&stage.cluster, beside) {
+                    Some(Suggestion::Push) => beside,
+                    Some(Suggestion::ChangeSides) => dice.node(&stage.cluster, |node| !own.contains(&node.id)).unwrap(),
+                    _ => continue,
+                };
+                pushes += 1;
+                assert!(is_push_worthwhile(stage, place), "seed {seed}, beside {beside}");
+            }
+            stage.act(dice.pick(&[0, 0, 1]).map(|kind| {
+                if kind == 0 {
+                    Act::Crash(id)
+                } else {
+                    Act::SetPaused(id, true)
+                }
+            }));
+            stage.run(Duration::from_millis(dice.below(600)));
+        }
+    });
+    assert!(pushes > 0);
+}
+
+#[test]
+fn no_push_is_suggested_to_a_leader_that_nobody_follows() {
+    let scenario = super::golden::calm(
+        5,
+        raft_core::Features::default().with(raft_core::Feature::CheckQuorum, false),
+    );
+    let mut stage = Stage::new(&scenario, super::stage::Sight::default());
+    stage.run(REST);
+    assert_eq!(stage.story().suggestion(&stage.cluster), Some(Suggestion::Push));
+    let settings = netem::LinkSettings {
+        cut: true,
+        ..stage.link
+    };
+    // The page knows of no cut, as when all messages get lost.
+    for act in stage
+        .cluster
+        .members()
+        .into_iter()
+        .flat_map(|id| super::stage::isolation(&stage.cluster, id))
+        .collect::<Vec<_>>()
+    {
+        if let Act::Link { from, to, .. } = act {
+            stage
+                .world
+                .act(&trace::UserAction::SetLink { from, to, settings })
+                .unwrap();
+        }
+    }
+    stage.run(REST);
+    assert_eq!(stage.story().suggestion(&stage.cluster), None);
+}
+
+/// Clicks *Push* while the client of this side is busy.
+fn push_in_line(stage: &mut Stage, beside: NodeId, item: i64) {
+    let [act] = push(item);
+    let action = Action {
+        beside: Some(beside),
+        ..Action::new(ActionId(0), Author::Person, act)
+    };
+    let operation = action.call().unwrap().clone();
+    let id = stage.live.act(stage.page_now(), action);
+    stage.live.end_gesture();
+    stage.diary.calls.push(Called {
+        id,
+        at: stage.world.now(),
+        operation,
+        beside: Some(beside),
+        result: None,
+    });
+}
+
+#[test]
+fn a_push_in_line_is_said_to_wait_for_the_first_of_its_side() {
+    with_an_item(30, |stage, seed| {
+        let mut dice = Dice(ChaCha8Rng::seed_from_u64(seed));
+        let (old, other) = cut(stage);
+        let mut firsts = vec![(old, 7)];
+        if seed % 2 == 1 {
+            stage.act([Act::Crash(NodeId(other.0 % 5 + 1))]);
+            firsts.push((other, 19));
+        }
+        for (beside, item) in firsts.clone() {
+            push_beside(stage, beside, item);
+            stage.run(Duration::from_millis(1 + dice.below(900)));
+        }
+        let mut expected = Vec::new();
+        for item in 100..110 {
+            let (beside, first) = dice.pick(&firsts).unwrap();
+            push_in_line(stage, beside, item);
+            expected.push(format!(
+                "“push {item}” waits its turn: “push {first}” has no answer yet."
+            ));
+            let longest_ms = dice.pick(&[20, 600]).unwrap();
+            stage.run(Duration::from_millis(1 + dice.below(longest_ms)));
+        }
+        stage.run(REST);
+        let sentences = stage.story().episodes().iter().flat_map(|episode| &episode.sentences);
+        let texts = sentences.map(|told| told.claim.to_string());
+        let about_line = Vec::from_iter(texts.filter(|text| text.contains("“push 10")));
+        assert_eq!(about_line, expected, "seed {seed}");
+        let tickets = stage.live.journal.viewpoint(Instant::NEVER).tickets;
+        assert_eq!(tickets.iter().filter(|ticket| ticket.is_in_line).count(), 10);
+        assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
+        check_texts(&stage.texts);
     });
 }

@@ -10,12 +10,14 @@ use page_protocol::{LIVE, RunId, ToRecorder};
 use raft_core::{Duration, Feature, Features, Instant};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
+use sim::Scenario;
 use story::cluster::Cluster;
 use story::journal::{Author, QueueName, Record};
 use story::requests::{EpisodeRequest, Offer, Passage, Still};
 use story::what_if::Kind;
 use story::{Act, Episode, Setting, headline};
 use trace::UserAction;
+use trace::tape::NodeSegment;
 
 use super::golden::calm;
 use super::slow_motion::REST;
@@ -155,44 +157,33 @@ fn assert_same(live: &[String], other: &[String], what: &str) {
     }
 }
 
-/// Checks the visit of a seed. Returns the lengths of its links, and whether it has found a what-if.
-fn visit(seed: u64) -> (Vec<usize>, bool) {
-    let (mut dice, mut scenario) = (Dice(ChaCha8Rng::seed_from_u64(seed)), calm(5, Features::default()));
-    (
-        scenario.settings.seed,
-        scenario.settings.delay_us,
-        scenario.settings.jitter_us,
-    ) = (seed, 0, 0);
-    let mut stage = Stage::new(
-        &scenario,
-        Sight {
-            late: Duration::from_millis([3, 40, 0][seed as usize % 3]),
-            ..Sight::default()
-        },
-    );
-    stage.skew = Duration::from_millis(seed % 2 * 5);
+/// Returns five nodes that delay their messages themselves.
+pub(super) fn visited(seed: u64) -> Scenario {
+    let mut scenario = calm(5, Features::default());
+    scenario.settings.seed = seed;
+    scenario.settings.delay_us = 0;
+    scenario.settings.jitter_us = 0;
+    scenario
+}
+
+/// Sets the page's network, and creates two queues. Returns the first states of the nodes.
+pub(super) fn begin_visit(stage: &mut Stage) -> Vec<NodeSegment> {
     let founding = stage.world.take_segments();
-    set_network(&mut stage, &Settings::default());
+    set_network(stage, &Settings::default());
     for label in [7, 8].map(Label) {
         stage.run(REST);
         stage.act([Act::Call(Operation::Write(Write::CreateQueue { label }))]);
     }
-    for _ in 0..CLICKS {
-        let longest_us = dice.pick(&[30_000, 200_000, 1_000_000]).unwrap();
-        stage.run(Duration(stage.skew.0 + 2 + dice.below(longest_us)));
-        click(&mut stage, &mut dice);
-    }
-    await_ending(&mut stage, scenario.settings.timing.election_max);
-    let count = stage.story().episodes().len();
-    stage.run(REST);
-    // The oracle dates each act by the clocks of the nodes.
-    assert!(
-        stage.skew > Duration(0) || stage.errors.is_empty(),
-        "seed {seed}: {:?}",
-        stage.errors
-    );
-    check_texts(&stage.texts);
+    founding
+}
 
+/// Holds the first `count` episodes against the file and against a link to each. Returns the sender's tab and the lengths of the links.
+pub(super) fn check_file_and_links(
+    stage: &mut Stage,
+    founding: Vec<NodeSegment>,
+    count: usize,
+    seed: u64,
+) -> (Tab, Vec<usize>) {
     let mut tab = Tab::watching(&[founding, stage.world.take_segments()], 0);
     stage
         .live
@@ -214,9 +205,9 @@ fn visit(seed: u64) -> (Vec<usize>, bool) {
     }
     let saved = story(&mut opened);
     assert_same(
-        &screens(&stage, &mut tab, LIVE, &all[..count]),
+        &screens(stage, &mut tab, LIVE, &all[..count]),
         &screens(
-            &stage,
+            stage,
             &mut opened,
             saved.run,
             &saved.episodes[..count.min(saved.episodes.len())],
@@ -234,13 +225,46 @@ fn visit(seed: u64) -> (Vec<usize>, bool) {
                 .cloned(),
         );
         assert_same(
-            &screens(&stage, &mut tab, LIVE, &covered),
-            &screens(&stage, &mut reader, linked.run, &linked.episodes),
+            &screens(stage, &mut tab, LIVE, &covered),
+            &screens(stage, &mut reader, linked.run, &linked.episodes),
             &format!("seed {seed}, link {position}"),
         );
         link.fragment.len()
     };
     let lengths = (0..count).map(check_link).collect();
+    (tab, lengths)
+}
+
+/// Checks the visit of a seed. Returns the lengths of its links, and whether it has found a what-if.
+fn visit(seed: u64) -> (Vec<usize>, bool) {
+    let (mut dice, scenario) = (Dice(ChaCha8Rng::seed_from_u64(seed)), visited(seed));
+    let mut stage = Stage::new(
+        &scenario,
+        Sight {
+            late: Duration::from_millis([3, 40, 0][seed as usize % 3]),
+            ..Sight::default()
+        },
+    );
+    stage.skew = Duration::from_millis(seed % 2 * 5);
+    let founding = begin_visit(&mut stage);
+    for _ in 0..CLICKS {
+        let longest_us = dice.pick(&[30_000, 200_000, 1_000_000]).unwrap();
+        stage.run(Duration(stage.skew.0 + 2 + dice.below(longest_us)));
+        click(&mut stage, &mut dice);
+    }
+    await_ending(&mut stage, scenario.settings.timing.election_max);
+    let count = stage.story().episodes().len();
+    stage.run(REST);
+    // The oracle dates each act by the clocks of the nodes.
+    assert!(
+        stage.skew > Duration(0) || stage.errors.is_empty(),
+        "seed {seed}: {:?}",
+        stage.errors
+    );
+    check_texts(&stage.texts);
+
+    let (mut tab, lengths) = check_file_and_links(&mut stage, founding, count, seed);
+    let all = stage.story().episodes();
     let position = 1 + dice.below(count as u64 - 1) as usize;
     let passage = Passage::of(LIVE, all, (position, position), stage.page_now()).unwrap();
     let mut kinds = Kind::ALL

@@ -10,7 +10,7 @@ use raft_core::{
 use story::{Claim, Detour, Headline, Objection, Shortage};
 use test_kit::truth::{self, Truth, voter_sets};
 
-use super::diary::{Diary, State};
+use super::diary::{Called, Diary, State};
 
 /// Judges the claims of one instant.
 ///
@@ -220,9 +220,13 @@ impl Oracle<'_> {
                     && detour.is_none_or(|detour| self.took(operation, detour))
             }
             C::AnsweredMany { count, failed } => {
-                self.results().filter(|(_, result)| result.is_ok()).count() >= count - failed
-                    && self.results().filter(|(_, result)| result.is_err()).count() >= *failed
+                self.diary.load_done >= count - failed && self.diary.load_failed >= *failed
             }
+            C::InLine { operation, first } => self.diary.calls.iter().enumerate().any(|(position, called)| {
+                let side = |called: &Called| called.beside.map(|id| self.diary.side_of(id));
+                let is_ahead = |earlier: &Called| earlier.operation == *first && side(earlier) == side(called) && earlier.result.is_none_or(|(at, _)| at >= self.at);
+                called.operation == *operation && called.result.is_none_or(|(at, _)| at >= self.at) && self.diary.calls[..position].iter().any(is_ahead)
+            }),
             C::Waits { operation, .. } => self.diary.calls.iter().any(|called| {
                 called.operation == *operation && called.at <= self.at && called.result.is_none_or(|(at, _)| at >= self.at)
             }),
@@ -366,6 +370,12 @@ impl Oracle<'_> {
                 leads(own)
                     && self.is(*node, |node| {
                         (node.term, node.leader) != (own.term, Some(*leader)) || node.is_rejoining || node.last_applied < own.commit_index
+                    })
+            }),
+            C::Level { node, leader } => self.is(*leader, |own| {
+                leads(own)
+                    && self.is(*node, |node| {
+                        (node.term, node.leader) == (own.term, Some(*leader)) && !node.is_rejoining && node.last_index >= own.commit_index
                     })
             }),
             // Only a recorded run has it. `told_runs` holds it against the checkers.

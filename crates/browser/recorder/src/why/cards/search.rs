@@ -157,6 +157,8 @@ impl Search<'_> {
             | C::Recovered
             | C::VotesTooLate { .. }
             | C::Lags { .. }
+            | C::Level { .. }
+            | C::InLine { .. }
             | C::Unseen
             | C::Violated { .. } => None,
         }
