@@ -86,7 +86,9 @@ pub struct Story {
     said: Said,
     /// The calls of the load that no episode has counted.
     new_load: LoadCount,
-    /// Those that the last episode has counted, if it is about the load.
+    /// Those among them that came before the present update. A link to their episode lacks their records.
+    earlier_load: LoadCount,
+    /// The calls that the last episode has counted, if it is about the load.
     load_total: Option<LoadCount>,
     /// The timers of the nodes.
     pub(crate) timing: Timing,
@@ -250,6 +252,7 @@ impl Story {
         self.note_round_trip(now, cluster);
         self.advance(now, cluster, false);
         self.look_for_ending(cluster);
+        self.earlier_load = self.new_load;
     }
 
     /// Ends the open episode, whether its consequence is over or not.

@@ -1,6 +1,7 @@
 //! Keeps routine from pushing the person's episodes out: a load has one episode that grows, and no limit counts it against theirs.
 
 use raft_core::Instant;
+use serde::{Deserialize, Serialize};
 
 use super::{Claim, Episode, SENTENCES_MAX, Story};
 use crate::cluster::Cluster;
@@ -10,7 +11,7 @@ use crate::journal::Author;
 const GROWTH: usize = 10;
 
 /// A number of calls of the load that have ended.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct LoadCount {
     count: usize,
     /// Those among them that had no success.
@@ -53,7 +54,8 @@ impl Story {
         }
         let new = std::mem::take(&mut self.new_load);
         let Some(total) = &mut self.load_total else {
-            self.add_closed(now, "many requests", "Clients send many requests", self.recall(cluster));
+            let recall = self.recall_with_load(self.earlier_load, cluster);
+            self.add_closed(now, "many requests", "Clients send many requests", recall);
             self.add_sentence(now, cluster.term(), new.claim());
             self.load_total = Some(new);
             return;

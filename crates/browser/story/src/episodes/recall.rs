@@ -35,6 +35,8 @@ enum Unfinished {
         waits: Waits,
         /// Whether the last episode sums up a load.
         follows_load: bool,
+        /// The calls of a load that have ended earlier, and that this episode sums up.
+        untold_load: LoadCount,
     },
 }
 
@@ -60,6 +62,10 @@ pub(super) struct Said {
 
 impl Story {
     pub(super) fn recall(&self, cluster: &Cluster) -> Recall {
+        self.recall_with_load(LoadCount::default(), cluster)
+    }
+
+    pub(super) fn recall_with_load(&self, untold_load: LoadCount, cluster: &Cluster) -> Recall {
         let (hidden_writes, may_have_lost) = self.ledger.recall(cluster);
         Recall {
             calls: self
@@ -72,7 +78,7 @@ impl Story {
                     entry: call.entry,
                 })
                 .collect(),
-            unfinished: self.unfinished(),
+            unfinished: self.unfinished(untold_load),
             hidden_writes,
             may_have_lost,
             has_lost_majority: self.tried.has_lost_majority(),
@@ -80,15 +86,16 @@ impl Story {
         }
     }
 
-    fn unfinished(&self) -> Unfinished {
+    fn unfinished(&self, untold_load: LoadCount) -> Unfinished {
         let request = self.request.clone();
-        if self.waits == Waits::default() && self.load_total.is_none() {
+        if self.waits == Waits::default() && self.load_total.is_none() && untold_load == LoadCount::default() {
             return request.map_or(Unfinished::Nothing, Unfinished::Request);
         }
         Unfinished::More {
             request,
             waits: self.waits.clone(),
             follows_load: self.load_total.is_some(),
+            untold_load,
         }
     }
 
@@ -106,9 +113,11 @@ impl Story {
                 request,
                 waits,
                 follows_load,
+                untold_load,
             } => {
                 self.request = request;
                 self.waits = waits;
+                self.new_load = untold_load;
                 self.load_total = follows_load.then(LoadCount::default);
             }
         }

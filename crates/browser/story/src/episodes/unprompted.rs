@@ -26,7 +26,7 @@ impl Story {
             return;
         }
         self.tell_losses(cluster);
-        // The first episode of a link can owe an ending, although no episode is open before it.
+        // The first episode of a link can owe an ending or a sum, although no episode is open before it.
         let may_end = self.remembered_at != Some(now);
         if may_end && let Some(request) = self.request.take_if(|open| open.is_fulfilled(cluster)) {
             self.waits.add_request(request);
@@ -53,7 +53,9 @@ impl Story {
         if may_end && !is_cut_short {
             self.tell_endings(now, cluster);
         }
-        self.tell_load(now, cluster);
+        if may_end {
+            self.tell_load(now, cluster);
+        }
         // After a reload, no action has led to this.
         if !self.said.lacks_data
             && let Some(claim) = ending::awaited_recovery(cluster)

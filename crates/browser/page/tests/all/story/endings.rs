@@ -158,7 +158,7 @@ fn a_change_a_rejoining_and_a_lost_majority_get_their_endings_also_in_files_and_
             text(stage.story().episodes())
         );
         for item in 0..seed / 3 % 4 {
-            let other = follower(stage, &mut dice);
+            let other = dice.node(&stage.cluster, |node| node.id != id).unwrap();
             match dice.below(3) {
                 0 => settle(stage, [Act::Admin(AdminRequest::TransferLeadership(Some(other)))]),
                 1 => settle(stage, change(other, Standing::Learner)),

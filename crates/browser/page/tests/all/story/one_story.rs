@@ -219,11 +219,15 @@ pub(super) fn check_file_and_links(
         let link = link(&mut tab, &passage, None);
         let mut reader = reader(&link);
         let linked = story(&mut reader);
-        let covered = Vec::from_iter(
+        let mut covered = Vec::from_iter(
             all.iter()
                 .filter(|it| (passage.from..=passage.until).contains(&it.began))
                 .cloned(),
         );
+        // The episode of a load can begin at the link's last instant, and grows after it.
+        if let Some(load) = covered.last_mut().filter(|last| last.is_load()) {
+            load.sentences.retain(|told| told.at <= passage.until);
+        }
         assert_same(
             &screens(stage, &mut tab, LIVE, &covered),
             &screens(stage, &mut reader, linked.run, &linked.episodes),
