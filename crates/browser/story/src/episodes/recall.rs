@@ -132,3 +132,19 @@ impl Story {
         self.look_for_ending(cluster);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use node::codec::{decode, encode};
+    use node::protocol::AdminRequest;
+
+    use super::*;
+
+    #[test]
+    fn the_request_of_a_released_link_is_read() {
+        let request = Request::new(AdminRequest::TransferLeadership(None), &Cluster::default());
+        let read = |stored: Option<Request>| decode::<Unfinished>(&encode(&stored)).unwrap();
+        assert_eq!(read(None), Unfinished::Nothing);
+        assert_eq!(read(Some(request.clone())), Unfinished::Request(request));
+    }
+}

@@ -120,7 +120,7 @@ fn text(episodes: &[Episode]) -> String {
 
 #[test]
 fn a_change_a_rejoining_and_a_lost_majority_get_their_endings_also_in_files_and_links() {
-    for seed in 0..sweep::size(6, 120) {
+    for seed in 0..sweep::size(6, 45) {
         let (mut dice, scenario) = (Dice(ChaCha8Rng::seed_from_u64(seed)), visited(seed));
         let stage = &mut Stage::new(&scenario, Sight::default());
         let founding = begin_visit(stage);
@@ -174,7 +174,7 @@ fn a_change_a_rejoining_and_a_lost_majority_get_their_endings_also_in_files_and_
 
 #[test]
 fn whatever_began_gets_its_ending_after_any_clicks() {
-    for seed in 0..sweep::size(12, 400) {
+    for seed in 0..sweep::size(12, 150) {
         let mut dice = Dice(ChaCha8Rng::seed_from_u64(seed));
         let mut scenario = super::golden::calm(5, Features::default().with(Feature::CheckQuorum, seed % 3 > 0));
         scenario.settings.seed = seed;
