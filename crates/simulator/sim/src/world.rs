@@ -104,6 +104,8 @@ pub struct World<'a> {
     /// The messages since the scenario's moves have begun.
     held_frames: Option<Box<moves::HeldFrames>>,
     callers: Vec<SimClient>,
+    /// The calls that wait for all clients of their side, each with a node of that side. The oldest comes first.
+    line: Vec<(NodeId, crate::clients::Order)>,
     /// The client that changes the members or the leader.
     admin: Admin,
     /// Its requests that have ended: when, and with which result.
@@ -270,6 +272,7 @@ impl<'a> World<'a> {
             heavy_tail: None,
             held_frames: None,
             callers: (clients_from..clients_from + clients).map(caller).collect(),
+            line: Vec::new(),
             admin: Admin::new(seed),
             admin_results: Vec::new(),
             direct_replies: Vec::new(),
@@ -468,6 +471,7 @@ impl<'a> World<'a> {
         self.end_trial();
         self.due.is_stale = true;
         self.coverage.close();
+        self.line.clear();
         for caller in &mut self.callers {
             caller.forget_waiting();
         }

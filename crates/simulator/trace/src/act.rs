@@ -85,6 +85,8 @@ pub enum SimulatedFault {
     /// Like `SubmitBeside`, which earlier releases have stored, but the client knows it if this node leads. With a label, the operation is
     /// for that queue, and the client first creates it.
     Call(NodeId, Option<Label>, Operation),
+    /// Like `Call`, but it begins only when all earlier calls of its side have ended. After a repair, several clients can have those.
+    CallInTurn(NodeId, Option<Label>, Operation),
 }
 
 /// A change of a node that no fault of Raft's model causes. A run with one is *altered*, and must be labelled as such wherever it is shown.
@@ -132,7 +134,9 @@ impl fmt::Display for SimulatedFault {
             SimulatedFault::LostAnswers(false) => f.write_str("answers reach clients again"),
             SimulatedFault::GiveUp => f.write_str("the clients give up"),
             SimulatedFault::SubmitTo(node, operation) => write!(f, "send {} to {node}", operation.short()),
-            SimulatedFault::SubmitBeside(node, operation) | SimulatedFault::Call(node, _, operation) => {
+            SimulatedFault::SubmitBeside(node, operation)
+            | SimulatedFault::Call(node, _, operation)
+            | SimulatedFault::CallInTurn(node, _, operation) => {
                 write!(f, "{} on the side of {node}", operation.short())
             }
             SimulatedFault::Confine(_, operation, node) => {

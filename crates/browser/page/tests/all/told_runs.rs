@@ -227,6 +227,51 @@ fn calls_in_line_behind_a_cut_are_told_at_once_and_keep_their_side_in_further_br
     assert_eq!(answers(&told), 3);
 }
 
+#[test]
+fn a_push_in_a_branch_follows_all_earlier_ones_that_its_side_has_after_a_repair() {
+    for seed in 0..sweep::size(4, 64) {
+        let mut tab = tab();
+        look_at(&mut tab, FORK);
+        set_links(&mut tab, true);
+        let push = |tab: &mut Tab, id: u8, item: i64| {
+            let push = SimulatedFault::Call(NodeId(id), None, format!("push 1 {item}").parse().unwrap());
+            tab.send(ToRecorder::Act(UserAction::Simulate(push)));
+        };
+        let (first, second) = if seed & 1 == 0 { (1, 2) } else { (2, 1) };
+        let count = 3 + (seed >> 3) % 4;
+        push(&mut tab, first, 100);
+        for item in 0..count {
+            push(&mut tab, second, item);
+        }
+        set_links(&mut tab, false);
+        push(&mut tab, second, count);
+        if seed & 2 != 0 {
+            // This begins another branch, which continues the calls.
+            look_at(&mut tab, Instant(FORK.0 + 1));
+            tab.send(ToRecorder::Act(UserAction::FireTimer(NodeId(3))));
+        }
+        if seed & 4 != 0 {
+            tab.send(ToRecorder::Act(UserAction::Crash(ONE)));
+        }
+        push(&mut tab, second, count + 1);
+        let told = crate::sharing::story(&mut tab);
+        let items_at_end = |tab: &mut Tab| {
+            look_at(tab, told.until);
+            let mut items = tab.cluster().node(NodeId(2)).unwrap().queues.queues[0].items.clone();
+            items.retain(|item| *item != 100);
+            items
+        };
+        assert_eq!(items_at_end(&mut tab), Vec::from_iter(0..count + 2), "seed {seed}");
+        assert_eq!(told.journal.viewpoint(told.until).tickets, [], "seed {seed}");
+        assert_eq!(
+            text(&crate::sharing::story(&mut tab.reopened()))
+                .matches("You pushed")
+                .count() as i64,
+            count + 3
+        );
+    }
+}
+
 fn answers(told: &ToldRun) -> usize {
     let all = told.episodes.iter().flat_map(|it| &it.sentences);
     all.filter(|it| matches!(it.claim, Claim::Answered { result: Ok(_), .. }))

@@ -119,7 +119,7 @@ impl Recording {
         };
         let Some(run) = self.runs.get_mut(&id) else { return };
         run.is_acted_on = true;
-        run.act_as(Author::Person, act);
+        run.act_as(Author::Person, &run.in_turn(act));
         run.extend(at + GOES_ON);
         (self.view.run, self.view.at) = (id, Some(at));
         self.view.is_stale = true;
@@ -142,7 +142,7 @@ impl Recording {
         };
         let end = run.end();
         rebuilt.extend(at);
-        rebuilt.act_as(Author::Person, act);
+        rebuilt.act_as(Author::Person, &rebuilt.in_turn(act));
         rebuilt.extend(end);
         if let Some(run) = self.runs.get_mut(&id) {
             rebuilt.name = std::mem::take(&mut run.name);
@@ -211,7 +211,7 @@ impl Recording {
         run.extend(at);
         self.inherited_acts(parent, at)
             .iter()
-            .for_each(|(mark, act)| run.act_with(*mark, act));
+            .for_each(|(mark, act)| run.act_with(*mark, &run.in_turn(act)));
         run
     }
 

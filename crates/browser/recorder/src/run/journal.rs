@@ -51,7 +51,9 @@ impl Run {
     pub(crate) fn act(&mut self, act: &UserAction) {
         let is_at_cut = matches!(
             act,
-            UserAction::Simulate(SimulatedFault::SubmitBeside(..) | SimulatedFault::Call(..))
+            UserAction::Simulate(
+                SimulatedFault::SubmitBeside(..) | SimulatedFault::Call(..) | SimulatedFault::CallInTurn(..)
+            )
         );
         self.act_as(if is_at_cut { Author::Person } else { Author::Script }, act);
     }
@@ -74,6 +76,14 @@ impl Run {
             Mark::new(joined.map_or(branch.next_action, |(_, mark)| mark.id), author),
             act,
         );
+    }
+
+    /// Returns a new act in the form that keeps the order of the person's calls. A stored act must be replayed as it is.
+    pub(crate) fn in_turn(&self, act: &UserAction) -> UserAction {
+        match &self.branch {
+            Some(branch) => branch.world.in_turn(act),
+            None => act.clone(),
+        }
     }
 
     /// Carries out an act that has its mark already.
@@ -223,7 +233,9 @@ fn told(act: &UserAction, mark: Mark) -> Option<Act> {
 fn action_of(act: &UserAction, told: Act, mark: Mark) -> Action {
     let (beside, label) = match *act {
         UserAction::Simulate(SimulatedFault::SubmitBeside(id, _)) => (Some(id), None),
-        UserAction::Simulate(SimulatedFault::Call(id, label, _)) => (Some(id), label),
+        UserAction::Simulate(SimulatedFault::Call(id, label, _) | SimulatedFault::CallInTurn(id, label, _)) => {
+            (Some(id), label)
+        }
         _ => (None, None),
     };
     Action {

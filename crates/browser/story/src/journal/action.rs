@@ -161,7 +161,8 @@ impl Act {
             | UserAction::Simulate(
                 SimulatedFault::SubmitTo(_, ref operation)
                 | SimulatedFault::SubmitBeside(_, ref operation)
-                | SimulatedFault::Call(_, _, ref operation),
+                | SimulatedFault::Call(_, _, ref operation)
+                | SimulatedFault::CallInTurn(_, _, ref operation),
             ) => Act::Call(operation.clone()),
             _ => return None,
         })

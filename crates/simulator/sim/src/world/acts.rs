@@ -113,6 +113,7 @@ impl World<'_> {
             }
             SimulatedFault::TornWrite(id) => self.lose_power(id, UnflushedTail::Torn { per_mille: 500 }),
             SimulatedFault::GiveUp => {
+                self.line.clear();
                 for client in 0..self.callers.len() {
                     self.callers[client].forget_waiting();
                     self.callers[client].client.cancel(self.now);
@@ -121,6 +122,10 @@ impl World<'_> {
             }
             SimulatedFault::SubmitBeside(id, ref operation) => self.submit_beside(id, order(operation, None), false),
             SimulatedFault::Call(id, label, ref operation) => self.submit_beside(id, order(operation, label), true),
+            SimulatedFault::CallInTurn(id, label, ref operation) => {
+                self.line.push((id, order(operation, label)));
+                self.serve_line();
+            }
             SimulatedFault::Confine(client, _, id) => {
                 let mut callers = self.callers.iter_mut().filter(|caller| !caller.is_idle());
                 if let Some(caller) = callers.find(|caller| caller.number == client) {
@@ -156,6 +161,7 @@ impl World<'_> {
             | SimulatedFault::SubmitTo(..)
             | SimulatedFault::SubmitBeside(..)
             | SimulatedFault::Call(..)
+            | SimulatedFault::CallInTurn(..)
             | SimulatedFault::Confine(..) => {}
         }
     }

@@ -5,9 +5,10 @@ use node::client::number_of;
 use node::protocol::RequestId;
 use raft_core::{Duration, Instant, NodeId, Role};
 use rand::Rng;
+use trace::{SimulatedFault, UserAction};
 
 use super::{Event, NodeSlot, World};
-use crate::clients::Order;
+use crate::clients::{Order, SimClient};
 
 /// The longest delay of a message between a client and a node, in microseconds.
 const CLIENT_DELAY_US_MAX: u64 = 2_000;
@@ -29,6 +30,38 @@ impl World<'_> {
             }
         }
         self.requests = requests;
+        self.serve_line();
+    }
+
+    /// Returns the act with which a person's call cannot overtake an earlier one of its side.
+    ///
+    /// That is the same act wherever one client has all these calls, so that earlier releases can read most runs.
+    pub fn in_turn(&self, act: &UserAction) -> UserAction {
+        if let UserAction::Simulate(SimulatedFault::Call(id, label, operation)) = act {
+            let side = self.side_of(*id);
+            if self.count_clients_on(&side) > 1 || self.line.iter().any(|(other, _)| side.contains(other)) {
+                return UserAction::Simulate(SimulatedFault::CallInTurn(*id, *label, operation.clone()));
+            }
+        }
+        act.clone()
+    }
+
+    /// Begins the oldest call in line on each side whose clients are idle.
+    pub(super) fn serve_line(&mut self) {
+        while let Some(position) = self
+            .line
+            .iter()
+            .position(|(id, _)| self.count_clients_on(&self.side_of(*id)) == 0)
+        {
+            let (id, order) = self.line.remove(position);
+            self.submit_beside(id, order, true);
+        }
+    }
+
+    /// Counts the clients that have calls on a side.
+    fn count_clients_on(&self, side: &[NodeId]) -> usize {
+        let is_there = |caller: &&SimClient| caller.beside.is_some_and(|id| side.contains(&id));
+        self.callers.iter().filter(is_there).count()
     }
 
     /// Gives an operation to a client that reaches only the side of a node. The operations of one side keep their order.
@@ -97,6 +130,7 @@ impl World<'_> {
                 }
             }
         }
+        self.serve_line();
     }
 
     /// Reports whether a cut lies between a node and the client of a request.

@@ -97,6 +97,7 @@ impl World<'_> {
             heavy_tail: self.heavy_tail,
             held_frames: self.held_frames.clone(),
             callers: self.callers.clone(),
+            line: self.line.clone(),
             admin: self.admin.clone(),
             admin_results: self.admin_results.clone(),
             direct_replies: self.direct_replies.clone(),
