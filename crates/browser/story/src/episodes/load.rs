@@ -3,7 +3,7 @@
 use raft_core::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::{Claim, Episode, SENTENCES_MAX, Story};
+use super::{Claim, Episode, Headline, SENTENCES_MAX, Story, headline};
 use crate::cluster::Cluster;
 use crate::journal::Author;
 
@@ -62,7 +62,9 @@ impl Story {
         };
         total.add(new);
         let total = *total;
-        if self.episodes.last().is_some_and(|last| total.is_news_in(last)) {
+        // An episode begins after the last sentence, so one in the middle of an election would cut its beginning off.
+        let is_electing = matches!(headline(cluster), Headline::Election(..) | Headline::NoLeader);
+        if !is_electing && self.episodes.last().is_some_and(|last| total.is_news_in(last)) {
             self.add_sentence(now, cluster.term(), total.claim());
         }
     }
