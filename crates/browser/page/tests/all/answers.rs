@@ -202,7 +202,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
                 &story::Headline::OutOfReach(*leader).detail(),
             ],
         ),
-        C::Lags { node, .. } => state(about(node), &[&node.to_string()]),
+        C::Lags { node, .. } | C::Level { node, .. } => state(about(node), &[&node.to_string()]),
         C::NothingLost { leader, .. } => {
             let whole = format!("{leader} has every committed entry.");
             Expected {
@@ -233,7 +233,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         } => of_result(operation, *result, *detour),
         C::AnsweredMany { .. } => state("this call".to_owned(), &[" took ", "gave up"]),
         C::OnlyReads { operation } => state("this call".to_owned(), &[&name(operation)]),
-        C::Waits { operation, .. } | C::Stranded { operation, .. } => event(
+        C::Waits { operation, .. } | C::Stranded { operation, .. } | C::InLine { first: operation, .. } => event(
             "Why has this call no answer?".to_owned(),
             &[&format!("{} has had no answer", name(operation))],
         ),

@@ -3,9 +3,9 @@
 mod causes;
 mod cut;
 mod diary;
-mod endings;
+pub(crate) mod endings;
 mod golden;
-mod load;
+pub(crate) mod load;
 mod network;
 mod one_story;
 mod oracle;

@@ -67,11 +67,14 @@ impl Run {
             .zip(&branch.marks)
             .rev()
             .take_while(|((at, _), _)| *at == branch.world.now());
-        let last = of_instant
-            .filter_map(|((_, act), mark)| Some((told(act, *mark)?, mark)))
-            .next();
-        let joined =
-            last.filter(|(last, mark)| mark.author == author && Act::of(act).is_some_and(|next| last.goes_with(&next)));
+        let mut told_acts = of_instant.filter_map(|((_, act), mark)| Some((told(act, *mark)?, mark)));
+        // As in the live run, the first act of the last action decides.
+        let first = told_acts.next().map(|last| {
+            let id = last.1.id;
+            told_acts.take_while(|(_, mark)| mark.id == id).last().unwrap_or(last)
+        });
+        let joined = first
+            .filter(|(first, mark)| mark.author == author && Act::of(act).is_some_and(|next| first.goes_with(&next)));
         self.act_with(
             Mark::new(joined.map_or(branch.next_action, |(_, mark)| mark.id), author),
             act,

@@ -32,6 +32,15 @@ pub(super) struct Gesture {
 impl Gesture {
     /// Returns the gesture of acts that are not carried out yet. There must be at least one.
     pub(super) fn of(acts: &[Act], cluster: &Cluster) -> Gesture {
+        // *Split the vote* switches extensions off only while its timers fire.
+        let acts = match acts {
+            [
+                Act::Set(Setting::Extensions),
+                timers @ ..,
+                Act::Set(Setting::Extensions),
+            ] if matches!(timers, [Act::FireTimer(_), ..]) => timers,
+            _ => acts,
+        };
         let (mut settings, mut cuts, mut repaired) = (Vec::new(), Vec::new(), Vec::new());
         for act in acts {
             match *act {

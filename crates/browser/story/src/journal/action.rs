@@ -172,8 +172,8 @@ impl Act {
     pub fn goes_with(&self, next: &Act) -> bool {
         match (self, next) {
             (Act::Call(_) | Act::Admin(_) | Act::Message(..), _) => false,
-            // This puts new timers to use.
-            (Act::Set(Setting::Timers { .. }), Act::FireTimer(_)) => true,
+            // This puts new timers to use, or splits the vote.
+            (Act::Set(Setting::Timers { .. } | Setting::Extensions), Act::FireTimer(_)) => true,
             (Act::SetPaused(_, first), Act::SetPaused(_, next)) => first == next,
             _ => std::mem::discriminant(self) == std::mem::discriminant(next),
         }

@@ -7,7 +7,7 @@ use raft_core::Instant;
 use serde::de::DeserializeOwned;
 use story::lanes::Lanes;
 use story::requests::{EpisodeRequest, Passage};
-use story::{Claim, Episode, ToldRun};
+use story::{Episode, ToldRun};
 use wasm_bindgen_futures::JsFuture;
 
 use crate::shell::browser;
@@ -44,23 +44,10 @@ impl Episodes {
         Ok(Episodes { run, all, shown, end })
     }
 
-    /// Returns the first and the last position of an episode. One that only tells a late consequence comes with the one before it.
-    pub(crate) fn with_cause(&self, position: usize) -> (usize, usize) {
-        let is_consequence =
-            self.all
-                .get(position)
-                .is_some_and(|it| match it.sentences.first().map(|told| &told.claim) {
-                    Some(Claim::Violated { .. }) => true,
-                    Some(Claim::StepsDown { .. }) => it.heading.is_empty(),
-                    _ => false,
-                });
-        (position.saturating_sub(is_consequence.into()), position)
-    }
-
-    /// Like [`Episodes::with_cause`], and up to the end of the election that the episode causes.
+    /// Like [`Passage::with_cause`], and up to the end of the election that the episode causes.
     pub(crate) fn with_consequence(&self, position: usize) -> (usize, usize) {
         (
-            self.with_cause(position).0,
+            Passage::with_cause(&self.all, position).0,
             Passage::end_of_election(&self.all, position),
         )
     }

@@ -15,6 +15,8 @@ use super::page::Page;
 use super::progress::{Progress, State};
 use super::{Monkey, Seen};
 use crate::answers::check_answer;
+use crate::story::endings::missing_endings;
+use crate::story::load::repeats_sums;
 
 /// What only the monkey's own moves may change.
 pub(super) struct Expected {
@@ -229,6 +231,8 @@ impl Monkey {
         let story = self.page.model.live_story();
         let open = story.episodes().iter().find(|episode| episode.ended.is_none());
         assert_eq!(open, None);
+        assert_eq!(missing_endings(story.episodes(), self.page.model.live()), [""; 0]);
+        assert!(!repeats_sums(story.episodes()), "the load fills the story");
     }
 
     /// The live run, its file and a link show the same screen at each sentence of an episode.

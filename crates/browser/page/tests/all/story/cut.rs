@@ -2,7 +2,7 @@
 
 use ftqueue::Label;
 use node::protocol::NodeEvent;
-use page::state::stage::live_story::Input;
+use page::state::stage::live_story::StoryInput;
 use page::state::stage::queue_items::coming_queue;
 use raft_core::{Duration, Instant, NodeId};
 use rand::SeedableRng;
@@ -194,7 +194,7 @@ fn the_caption_about_a_waiting_push_holds_on_both_sides() {
         stage.run(Duration(seed % 2 * 2 * REST.0));
         push_beside(stage, old, 7);
         told(stage);
-        stage.live.take(stage.page_now(), Input::Record(Record::Place(other)));
+        stage.live.take(stage.page_now(), StoryInput::Record(Record::Place(other)));
         let story = told(stage);
         assert!(story.contains("2 of 5"), "seed {seed}: {story}");
         assert!(

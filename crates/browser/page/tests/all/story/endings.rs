@@ -17,7 +17,7 @@ use super::{Dice, check_texts, faults_of_form};
 /// Returns the sentences about something unfinished that has ended in this cluster, and that no later sentence ends.
 ///
 /// The cluster must be at rest. The result is empty unless all its members work with a leader.
-pub(super) fn missing_endings(episodes: &[Episode], cluster: &Cluster) -> Vec<String> {
+pub(crate) fn missing_endings(episodes: &[Episode], cluster: &Cluster) -> Vec<String> {
     if !matches!(headline(cluster), Headline::Leads { count, all, .. } if count == all) {
         return Vec::new();
     }

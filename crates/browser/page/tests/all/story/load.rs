@@ -1,6 +1,6 @@
 //! Routine under a load does not push the person's episodes out of the story or a link.
 
-use page::state::stage::live_story::Input;
+use page::state::stage::live_story::StoryInput;
 use raft_core::{Duration, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
@@ -13,7 +13,7 @@ use super::stage::{Sight, Stage};
 use super::{Dice, check_texts, faults_of_form};
 
 /// Reports whether two episodes in a row sum up a load.
-pub(super) fn repeats_sums(episodes: &[Episode]) -> bool {
+pub(crate) fn repeats_sums(episodes: &[Episode]) -> bool {
     episodes.windows(2).any(|pair| pair.iter().all(Episode::is_load))
 }
 
@@ -98,7 +98,7 @@ fn under_load_the_live_run_its_file_and_its_links_tell_the_same() {
                 stage.diary.load_failed += failed;
                 stage
                     .live
-                    .take(stage.page_now(), Input::Record(Record::Load(505, failed as u32)));
+                    .take(stage.page_now(), StoryInput::Record(Record::Load(505, failed as u32)));
             }
             stage.run(Duration::from_millis(1));
             if step % 25 == 15 {

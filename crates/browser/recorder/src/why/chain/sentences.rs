@@ -178,7 +178,7 @@ impl Chain<'_> {
                 self.missing_copies(&self.node(leader, at)?, index, at);
                 Topic::Committed(Some(leader), index)
             }
-            Told::Lags { node, leader } => {
+            Told::Lags { node, leader } | Told::Level { node, leader } => {
                 at = self.while_running(node, at);
                 self.lag(node, leader, at)?
             }
@@ -222,6 +222,7 @@ impl Chain<'_> {
             Told::Waits { ref operation, .. } | Told::Stranded { ref operation, .. } => {
                 self.waiting_call(operation, at)
             }
+            Told::InLine { ref first, .. } => self.waiting_call(first, at),
             Told::Violated { .. } => {
                 self.verdict(at);
                 Topic::Verdict
