@@ -1,7 +1,7 @@
 //! A monkey visits the real model of the page. It presses its controls at random wall times, reloads and stalls the page, changes
 //! between lessons and dares, and runs into its limits.
 //!
-//! `MONKEY_SEEDS=0..1000` tries other seeds. With a single seed, the test prints each move.
+//! `MONKEY_SEEDS=0..1000` tries other seeds. With a single seed, the test prints each move, and the story if it fails.
 
 mod calls;
 mod cases;
@@ -95,6 +95,22 @@ impl Monkey {
     }
 }
 
+impl Drop for Monkey {
+    /// Prints the story of a single visit that has failed.
+    fn drop(&mut self) {
+        if !self.is_printing || !std::thread::panicking() {
+            return;
+        }
+        for episode in self.page.model.live_story().episodes() {
+            println!("{} {}: {}", episode.began, episode.title, episode.heading);
+            for told in &episode.sentences {
+                println!("    {} {}", told.at, told.claim);
+            }
+        }
+        println!("{:#?}", self.page.model.notices());
+    }
+}
+
 fn visit(seed: u64, is_printing: bool) -> BTreeSet<Seen> {
     let mut dice = Dice::new(seed);
     let site = Site::new(3 + 2 * dice.below(2) as usize);
@@ -129,7 +145,7 @@ fn visit(seed: u64, is_printing: bool) -> BTreeSet<Seen> {
     monkey.check_endings();
     monkey.check_screens();
     monkey.check_reload();
-    monkey.seen
+    std::mem::take(&mut monkey.seen)
 }
 
 /// Makes the visits whose seeds leave this remainder. Each half is a test of its own, so that two processors share them.

@@ -66,9 +66,10 @@ fn screen(page: &mut Page, place: Place) -> String {
 
 /// Returns the screens of the episode that began at an instant.
 fn screens(page: &mut Page, began: Instant, count: usize) -> Vec<String> {
-    let mut episodes = page.model.shown_story().episodes().iter();
-    let found = episodes.find(|episode| episode.began == began && is_own(episode));
-    let episode = found.unwrap_or_else(|| panic!("no episode begins at {began}"));
+    let all = page.model.shown_story().episodes();
+    let found = all.iter().find(|episode| episode.began == began && is_own(episode));
+    let begins = Vec::from_iter(all.iter().map(|episode| (episode.began, &episode.heading)));
+let episode = found.unwrap_or_else(|| panic!("no episode begins at {began}: {begins:?}"));
     let (episode, count) = (episode.number, episode.sentences.len().min(count));
     Vec::from_iter((1..=count).map(|told| screen(page, Place { episode, told })))
 }
