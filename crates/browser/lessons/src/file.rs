@@ -3,7 +3,7 @@
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
 
-use page_protocol::{ActionKind, Area, LessonKind, Level};
+use page_protocol::{Area, LessonKind, Level, Permission};
 use raft_core::{Feature, Features, Instant, PRIORITY_DEFAULT, PRIORITY_MAX, Rule, Rules};
 
 use crate::lesson::{Choice, Dare, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
@@ -41,25 +41,25 @@ pub(crate) const AREAS: [(&str, Area); 8] = [
     ("load", Area::Load),
 ];
 /// All kinds of actions, with their words in files.
-const ACTION_KINDS: [(&str, ActionKind); 12] = [
-    ("crash", ActionKind::Crash),
-    ("start", ActionKind::Start),
-    ("pause", ActionKind::Pause),
-    ("links", ActionKind::Links),
-    ("messages", ActionKind::Messages),
-    ("timers", ActionKind::Timers),
-    ("operations", ActionKind::Operations),
-    ("wipe", ActionKind::Wipe),
-    ("members", ActionKind::Members),
-    ("transfer", ActionKind::Transfer),
-    ("extensions", ActionKind::Extensions),
-    ("priorities", ActionKind::Priorities),
+const PERMISSIONS: [(&str, Permission); 12] = [
+    ("crash", Permission::Crash),
+    ("start", Permission::Start),
+    ("pause", Permission::Pause),
+    ("links", Permission::Links),
+    ("messages", Permission::Messages),
+    ("timers", Permission::Timers),
+    ("operations", Permission::Operations),
+    ("wipe", Permission::Wipe),
+    ("members", Permission::Members),
+    ("transfer", Permission::Transfer),
+    ("extensions", Permission::Extensions),
+    ("priorities", Permission::Priorities),
 ];
 
 /// Returns the kinds of actions that a task accepts if it names none.
-fn usual_actions() -> Vec<ActionKind> {
-    let kinds = ACTION_KINDS.into_iter().map(|(_, kind)| kind);
-    kinds.take_while(|kind| *kind != ActionKind::Wipe).collect()
+fn usual_actions() -> Vec<Permission> {
+    let kinds = PERMISSIONS.into_iter().map(|(_, kind)| kind);
+    kinds.take_while(|kind| *kind != Permission::Wipe).collect()
 }
 
 impl Lesson {
@@ -300,7 +300,7 @@ impl Reader {
                 }
             }
             ("allow", None) => {
-                let kinds = line.text.split(',').map(|word| one_of(word, &ACTION_KINDS));
+                let kinds = line.text.split(',').map(|word| one_of(word, &PERMISSIONS));
                 task.allowed = kinds.collect::<Result<_, _>>()?;
             }
             (key, _) => return Err(misplaced(key)),

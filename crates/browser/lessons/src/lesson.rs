@@ -1,7 +1,7 @@
 //! A lesson as its file describes it, before any run.
 
 use node::protocol::AdminRequest;
-use page_protocol::{About, ActionKind, Area, GivenLogs};
+use page_protocol::{About, Area, GivenLogs, Permission};
 use raft_core::{COMPACT_AFTER_ENTRIES, Features, Instant, PRIORITY_DEFAULT, Rules};
 use trace::{SimulatedFault, UserAction};
 
@@ -128,7 +128,7 @@ pub(crate) struct Choice {
 #[derive(Clone, Debug, Default)]
 pub struct Task {
     /// The actions that a challenge accepts.
-    pub allowed: Vec<ActionKind>,
+    pub allowed: Vec<Permission>,
     /// The extensions that the live cluster uses during the task; `None` in a challenge.
     pub live_features: Option<Features>,
     /// Whether the task shows something false if the live nodes keep their logs in memory.
@@ -160,18 +160,18 @@ impl Task {
     /// Reports whether the task accepts an action.
     pub fn allows(&self, action: &UserAction) -> bool {
         self.allowed.contains(&match action {
-            UserAction::Crash(_) => ActionKind::Crash,
-            UserAction::Start(_) => ActionKind::Start,
-            UserAction::SetPaused(..) => ActionKind::Pause,
-            UserAction::SetLink { .. } => ActionKind::Links,
-            UserAction::AlterMessage { .. } => ActionKind::Messages,
-            UserAction::FireTimer(_) => ActionKind::Timers,
-            UserAction::Submit(_) | UserAction::Simulate(SimulatedFault::Call(..)) => ActionKind::Operations,
-            UserAction::Wipe(_) | UserAction::Recover => ActionKind::Wipe,
-            UserAction::Admin(AdminRequest::ChangeMembers(_)) => ActionKind::Members,
-            UserAction::Admin(AdminRequest::TransferLeadership(_)) => ActionKind::Transfer,
-            UserAction::SetFeatures(_) => ActionKind::Extensions,
-            UserAction::SetPriority(..) => ActionKind::Priorities,
+            UserAction::Crash(_) => Permission::Crash,
+            UserAction::Start(_) => Permission::Start,
+            UserAction::SetPaused(..) => Permission::Pause,
+            UserAction::SetLink { .. } => Permission::Links,
+            UserAction::AlterMessage { .. } => Permission::Messages,
+            UserAction::FireTimer(_) => Permission::Timers,
+            UserAction::Submit(_) | UserAction::Simulate(SimulatedFault::Call(..)) => Permission::Operations,
+            UserAction::Wipe(_) | UserAction::Recover => Permission::Wipe,
+            UserAction::Admin(AdminRequest::ChangeMembers(_)) => Permission::Members,
+            UserAction::Admin(AdminRequest::TransferLeadership(_)) => Permission::Transfer,
+            UserAction::SetFeatures(_) => Permission::Extensions,
+            UserAction::SetPriority(..) => Permission::Priorities,
             _ => return false,
         })
     }

@@ -249,9 +249,9 @@ pub struct TaskView {
     pub dare: Option<DareView>,
 }
 
-/// The kinds of actions that a challenge can allow.
+/// A group of actions that a challenge can allow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ActionKind {
+pub enum Permission {
     /// Crash a node.
     Crash,
     /// Start a node.
@@ -278,22 +278,22 @@ pub enum ActionKind {
     Priorities,
 }
 
-impl ActionKind {
+impl Permission {
     /// Returns the kind in words for a learner.
     pub fn text(self) -> &'static str {
         match self {
-            ActionKind::Crash => "crash nodes",
-            ActionKind::Start => "start nodes",
-            ActionKind::Pause => "pause nodes",
-            ActionKind::Links => "change links",
-            ActionKind::Messages => "change messages",
-            ActionKind::Timers => "fire timers",
-            ActionKind::Operations => "run operations",
-            ActionKind::Wipe => "wipe disks",
-            ActionKind::Members => "change members",
-            ActionKind::Transfer => "transfer the leadership",
-            ActionKind::Extensions => "switch extensions",
-            ActionKind::Priorities => "set priorities",
+            Permission::Crash => "crash nodes",
+            Permission::Start => "start nodes",
+            Permission::Pause => "pause nodes",
+            Permission::Links => "change links",
+            Permission::Messages => "change messages",
+            Permission::Timers => "fire timers",
+            Permission::Operations => "run operations",
+            Permission::Wipe => "wipe disks",
+            Permission::Members => "change members",
+            Permission::Transfer => "transfer the leadership",
+            Permission::Extensions => "switch extensions",
+            Permission::Priorities => "set priorities",
         }
     }
 }
@@ -306,7 +306,7 @@ pub struct Score {
     /// The number of actions in the file's solution; 0 without one.
     pub par: u32,
     /// The kinds of actions that count.
-    pub allowed: Vec<ActionKind>,
+    pub allowed: Vec<Permission>,
     /// Whether there is something to take back.
     pub can_undo: bool,
     /// Why the last action was refused, if it was.

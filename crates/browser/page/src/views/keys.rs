@@ -200,7 +200,7 @@ fn toggle(id: NodeId) -> bool {
         {
             focus(&format!("[data-node=\"{}\"]", id.0));
         }
-        super::ring::node_acts::press(id);
+        super::ring::node_buttons::press(id);
     }
     known
 }

@@ -10,7 +10,7 @@ pub(crate) mod links;
 pub(crate) mod members;
 pub(crate) mod message_clicks;
 pub(crate) mod messages;
-pub(crate) mod node_acts;
+pub(crate) mod node_buttons;
 pub(crate) mod notes;
 pub(crate) mod painter;
 pub(crate) mod picture;
@@ -44,7 +44,7 @@ use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
 use geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
 use messages::message_at;
-use node_acts::press;
+use node_buttons::press;
 use painter::would_flicker;
 
 /// How far from a timer or a message the pointer is still on it, as a part of the stage's width.

@@ -3,7 +3,7 @@
 //! None of them takes room from a panel. A step of a lesson gets them by its lights, its question and the actions that
 //! it allows, never by its words.
 
-use page_protocol::{ActionKind, Area, LessonKind, LessonView};
+use page_protocol::{Area, LessonKind, LessonView, Permission};
 use raft_core::LogIndex;
 use story::cluster::Cluster;
 
@@ -16,7 +16,7 @@ pub fn needs(shown: &Cluster, lesson: Option<&LessonView>, has_other_rules: bool
     let is_challenge = in_lesson(&|view| view.about.kind == LessonKind::Challenge);
     // A challenge refuses all other actions, so their controls stay away.
     let score = lesson.and_then(|view| view.task.as_ref()?.score.as_ref());
-    let allows = |action: ActionKind| score.is_some_and(|score| score.allowed.contains(&action));
+    let allows = |action: Permission| score.is_some_and(|score| score.allowed.contains(&action));
     let is_free = lesson.is_none();
     // A dare has the ordinary stage, with its button Cut.
     let is_dare = in_lesson(&|view| view.dare().is_some());
@@ -31,11 +31,11 @@ pub fn needs(shown: &Cluster, lesson: Option<&LessonView>, has_other_rules: bool
         ("answer", is_asking),
         (
             "cuts",
-            (is_free && has_cuts) || (acts && !is_challenge) || (allows(ActionKind::Links) && !is_dare),
+            (is_free && has_cuts) || (acts && !is_challenge) || (allows(Permission::Links) && !is_dare),
         ),
         (
             "members",
-            (is_free && has_changed_members) || allows(ActionKind::Members),
+            (is_free && has_changed_members) || allows(Permission::Members),
         ),
         ("rules", has_other_rules && (is_free || (acts && !is_challenge))),
         ("load", lights(Area::Load)),

@@ -17,7 +17,7 @@ use crate::state::inside::selection::Selection;
 use crate::state::why;
 use crate::views::asking;
 use crate::views::common::widgets::{Item, Text, act, current, flag, item, list, text};
-use crate::views::ring::node_acts::{self, NodeAct};
+use crate::views::ring::node_buttons::{self, NodeButton};
 
 /// Follows a value of a node. It is the default until the node has reported its state.
 fn follow<T: Default + PartialEq + Send + Sync + 'static>(
@@ -179,22 +179,22 @@ fn losers(winner: NodeId) -> AnyView {
 }
 
 pub(super) fn actions(id: NodeId) -> AnyView {
-    let button = move |node_act: &'static NodeAct| {
+    let button = move |kind: &'static NodeButton| {
         let press = act(move || {
             // Without a selection, the card would turn to the next leader.
             send(Command::SelectQuietly(Selection::Node(id)));
             parts::return_to_stage();
-            (node_act.does)(id);
+            (kind.does)(id);
         });
-        view! { <button disabled=flag(move |model| !node_act.can_be_done(model, id)) on:click=press>{text(move |model| (node_act.label)(model, id).to_owned())}</button> }
+        view! { <button disabled=flag(move |model| !kind.can_be_done(model, id)) on:click=press>{text(move |model| (kind.label)(model, id).to_owned())}</button> }
     };
     let last = move |model: &Model| model.shown().node(id).map(Node::last_index).unwrap_or_default();
     let is_unfolded = RwSignal::new(false);
     view! {
-        {node_acts::COMMON.iter().map(button).collect_view()}
+        {node_buttons::COMMON.iter().map(button).collect_view()}
         <button class="more-actions" data-do="more-actions" aria-expanded=text(move |_| current(is_unfolded).to_string()) on:click=act(move || is_unfolded.update(|it| *it = !*it))>"More"</button>
         <div hidden=flag(move |_| !current(is_unfolded))>
-            {node_acts::FURTHER.iter().map(button).collect_view()}
+            {node_buttons::FURTHER.iter().map(button).collect_view()}
             <button disabled=flag(move |model| last(model) == LogIndex::ZERO) on:click=act(move || asking::open_card(Selection::Entry(id, last(&model()))))>"Its last entry"</button>
         </div>
     }

@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use js_sys::Math;
 use leptos::prelude::*;
-use page_protocol::ActionKind;
+use page_protocol::Permission;
 use raft_core::{Feature, NodeId, Standing};
 use trace::UserAction;
 
@@ -25,7 +25,7 @@ thread_local! {
 }
 
 /// Reports whether the page shows a challenge that refuses some action.
-fn challenge_refuses(kinds: &[ActionKind]) -> bool {
+fn challenge_refuses(kinds: &[Permission]) -> bool {
     learning().lesson.with(|lesson| {
         let task = lesson
             .as_ref()
@@ -41,7 +41,7 @@ pub(crate) fn change(id: NodeId, goal: Standing) {
     let model = model();
     // The page cannot switch anything on in server processes. Their leader refuses by itself.
     let cannot_switch = (browser::processes().is_some() && !model.shows_past())
-        || untrack(|| challenge_refuses(&[ActionKind::Members, ActionKind::Extensions]));
+        || untrack(|| challenge_refuses(&[Permission::Members, Permission::Extensions]));
     if model.options().features.change_members || cannot_switch {
         return send(Command::SetStanding(id, goal));
     }
@@ -57,7 +57,7 @@ pub(crate) fn add(goal: Standing) {
 /// The buttons that add a node.
 #[component]
 pub(crate) fn AddButtons() -> impl IntoView {
-    let is_refused = || challenge_refuses(&[ActionKind::Members]);
+    let is_refused = || challenge_refuses(&[Permission::Members]);
     view! {
         <button class="add-node" data-do="add-node" title="Start another node. It catches up, and then votes."
             hidden=is_refused on:click=act(|| add(Standing::Voter))>"Add node"</button>

@@ -69,7 +69,7 @@ fn screens(page: &mut Page, began: Instant, count: usize) -> Vec<String> {
     let all = page.model.shown_story().episodes();
     let found = all.iter().find(|episode| episode.began == began && is_own(episode));
     let begins = Vec::from_iter(all.iter().map(|episode| (episode.began, &episode.heading)));
-let episode = found.unwrap_or_else(|| panic!("no episode begins at {began}: {begins:?}"));
+    let episode = found.unwrap_or_else(|| panic!("no episode begins at {began}: {begins:?}"));
     let (episode, count) = (episode.number, episode.sentences.len().min(count));
     Vec::from_iter((1..=count).map(|told| screen(page, Place { episode, told })))
 }

@@ -194,7 +194,9 @@ fn the_caption_about_a_waiting_push_holds_on_both_sides() {
         stage.run(Duration(seed % 2 * 2 * REST.0));
         push_beside(stage, old, 7);
         told(stage);
-        stage.live.take(stage.page_now(), StoryInput::Record(Record::Place(other)));
+        stage
+            .live
+            .take(stage.page_now(), StoryInput::Record(Record::Place(other)));
         let story = told(stage);
         assert!(story.contains("2 of 5"), "seed {seed}: {story}");
         assert!(

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use lessons::{Lesson, Simulation};
-use page_protocol::{ActionKind, LessonKind, LessonView, Score, TaskView};
+use page_protocol::{LessonKind, LessonView, Permission, Score, TaskView};
 use raft_core::NodeId;
 
 use super::{Cluster, needs};
@@ -117,7 +117,7 @@ fn a_challenge_shows_the_controls_of_the_actions_that_it_allows() {
         };
         assert_eq!(
             ["cuts", "members"].map(|part| parts(&view).contains(&part)),
-            [ActionKind::Links, ActionKind::Members].map(|kind| allowed.contains(&kind)),
+            [Permission::Links, Permission::Members].map(|kind| allowed.contains(&kind)),
             "{name}"
         );
     }

@@ -1,8 +1,8 @@
-//! The actions on a node.
+//! The buttons for a node.
 
 use leptos::prelude::*;
 use node::protocol::AdminRequest;
-use page_protocol::ActionKind;
+use page_protocol::Permission;
 use raft_core::{NodeId, Role, Standing};
 use story::cluster::Node;
 use trace::UserAction;
@@ -14,8 +14,8 @@ use crate::shell::learn::learning::learning;
 use crate::views::rules;
 use crate::views::settings::delete_dialogs;
 
-/// An action on a node.
-pub(crate) struct NodeAct {
+/// A button for a node, in its menu or on its card.
+pub(crate) struct NodeButton {
     /// Returns its name, which depends on the state of the node.
     pub(crate) label: fn(&Model, NodeId) -> &'static str,
     /// Carries it out.
@@ -23,31 +23,31 @@ pub(crate) struct NodeAct {
     /// Reports whether the state of the node allows it.
     is_possible: fn(&Model, &Node) -> bool,
     /// Reports whether a challenge with these kinds of actions allows it.
-    is_allowed: fn(&Node, &[ActionKind]) -> bool,
+    is_allowed: fn(&Node, &[Permission]) -> bool,
 }
 
 /// Crashes or restarts the node.
-pub(crate) const CRASH: NodeAct = NodeAct {
+pub(crate) const CRASH: NodeButton = NodeButton {
     label: |model, id| if runs(model, id) { "Crash" } else { "Restart" },
     does: |id| send(Command::CrashOrStart(id)),
     is_possible: |_, node| node.runs() || node.is_member(),
     is_allowed: |node, allowed| {
         allowed.contains(&if node.runs() {
-            ActionKind::Crash
+            Permission::Crash
         } else {
-            ActionKind::Start
+            Permission::Start
         })
     },
 };
 /// Pauses or resumes the node.
-pub(crate) const PAUSE: NodeAct = NodeAct {
+pub(crate) const PAUSE: NodeButton = NodeButton {
     label: |model, id| if is_paused(model, id) { "Resume" } else { "Pause" },
     does: |id| send(Command::PauseOrResume(id)),
     is_possible: |_, node| node.runs(),
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Pause),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Pause),
 };
 /// Cuts or repairs all its links.
-pub(crate) const ISOLATE: NodeAct = NodeAct {
+pub(crate) const ISOLATE: NodeButton = NodeButton {
     label: |model, id| {
         if model.shown().is_isolated(id) {
             "Repair its links"
@@ -57,15 +57,15 @@ pub(crate) const ISOLATE: NodeAct = NodeAct {
     },
     does: |id| send(Command::IsolateOrRejoin(id)),
     is_possible: |_, _| true,
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Links),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Links),
 };
-const MAKE_LEADER: NodeAct = NodeAct {
+const MAKE_LEADER: NodeButton = NodeButton {
     label: |_, _| "Make leader",
     does: |id| send(UserAction::Admin(AdminRequest::TransferLeadership(Some(id)))),
     is_possible: |_, node| node.standing == Standing::Voter && node.role().is_some_and(|role| role != Role::Leader),
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Transfer),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Transfer),
 };
-const MAKE_LEARNER: NodeAct = NodeAct {
+const MAKE_LEARNER: NodeButton = NodeButton {
     label: |model, id| {
         if stays_learner(model, id) {
             "Make voter"
@@ -84,9 +84,9 @@ const MAKE_LEARNER: NodeAct = NodeAct {
         )
     },
     is_possible: |_, _| true,
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Members),
 };
-const REMOVE: NodeAct = NodeAct {
+const REMOVE: NodeButton = NodeButton {
     label: |model, id| if is_removed(model, id) { "Add again" } else { "Remove" },
     does: |id| {
         members::change(
@@ -99,9 +99,9 @@ const REMOVE: NodeAct = NodeAct {
         )
     },
     is_possible: |_, _| true,
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Members),
 };
-const MAKE_DEAF: NodeAct = NodeAct {
+const MAKE_DEAF: NodeButton = NodeButton {
     label: |model, id| {
         if model.shown().is_deaf(id) {
             "Let it hear again"
@@ -111,56 +111,56 @@ const MAKE_DEAF: NodeAct = NodeAct {
     },
     does: |id| send(Command::DeafenOrHeal(id)),
     is_possible: |model, node| model.shown().nodes().count() > 1 && !model.shown().is_isolated(node.id),
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Links),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Links),
 };
-const WIPE: NodeAct = NodeAct {
+const WIPE: NodeButton = NodeButton {
     label: |_, _| "Wipe disk…",
     does: delete_dialogs::ask_to_wipe,
     // Server processes have no files in the browser. In the past and in branches, every node is simulated.
     is_possible: |model, _| model.shows_past() || !model.live().are_processes(),
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Wipe),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Wipe),
 };
-const DOWNLOAD_STATE: NodeAct = NodeAct {
+const DOWNLOAD_STATE: NodeButton = NodeButton {
     label: |_, _| "Download state",
     does: |id| send(Command::SaveState(id)),
     is_possible: |_, node| node.runs(),
     is_allowed: |_, _| true,
 };
-const DOWNLOAD_ACTIVITY: NodeAct = NodeAct {
+const DOWNLOAD_ACTIVITY: NodeButton = NodeButton {
     label: |_, _| "Download activity log",
     does: |id| send(Command::SaveActivity(id)),
     is_possible: |_, _| true,
     is_allowed: |_, _| true,
 };
-const FIRE_TIMER: NodeAct = NodeAct {
+const FIRE_TIMER: NodeButton = NodeButton {
     label: |_, _| "Fire its timer",
     does: |id| send(UserAction::FireTimer(id)),
     is_possible: |_, node| node.is_up(),
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Timers),
 };
 /// Lets all voters but the leader stand at once, whichever node it is asked of.
-const SPLIT_VOTE: NodeAct = NodeAct {
+const SPLIT_VOTE: NodeButton = NodeButton {
     label: |_, _| "Split the vote",
     does: |_| send(Command::SplitVote),
     is_possible: |model, _| model.can_split_vote(),
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Timers) && allowed.contains(&ActionKind::Extensions),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Timers) && allowed.contains(&Permission::Extensions),
 };
-const ADD_NODE: NodeAct = NodeAct {
+const ADD_NODE: NodeButton = NodeButton {
     label: |_, _| "Add node",
     does: |_| members::add(Standing::Voter),
     is_possible: |_, _| true,
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Members),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Members),
 };
-const RULES: NodeAct = NodeAct {
+const RULES: NodeButton = NodeButton {
     label: |_, _| "Rules",
     does: |_| rules::open(),
     is_possible: |_, _| true,
-    is_allowed: |_, allowed| allowed.contains(&ActionKind::Extensions),
+    is_allowed: |_, allowed| allowed.contains(&Permission::Extensions),
 };
 
 /// The actions that the card of a node always shows, and those that it unfolds.
-pub(crate) const COMMON: &[NodeAct] = &[CRASH, PAUSE, ISOLATE, FIRE_TIMER, SPLIT_VOTE];
-pub(crate) const FURTHER: &[NodeAct] = &[
+pub(crate) const COMMON: &[NodeButton] = &[CRASH, PAUSE, ISOLATE, FIRE_TIMER, SPLIT_VOTE];
+pub(crate) const FURTHER: &[NodeButton] = &[
     MAKE_DEAF,
     WIPE,
     ADD_NODE,
@@ -172,7 +172,7 @@ pub(crate) const FURTHER: &[NodeAct] = &[
     DOWNLOAD_ACTIVITY,
 ];
 
-impl NodeAct {
+impl NodeButton {
     /// Reports whether the action is possible for the node as it is now, and allowed in the shown challenge.
     pub(crate) fn can_be_done(&self, model: &Model, id: NodeId) -> bool {
         let allowed = learning().lesson.with(|view| {
