@@ -192,10 +192,7 @@ impl Model {
                 self.later(|parts| parts.end_task);
             }
             Input::Frame => self.later(|parts| parts.frame),
-            Input::Later(input) => match self.later {
-                Some(parts) => (parts.handle)(self, input),
-                None => debug_assert!(false, "only the later parts can cause this input"),
-            },
+            Input::Later(input) => (self.later.expect("only the later parts cause such inputs").handle)(self, input),
         }
         self.output.deadline_wall_ms = self.alarms.next_wall_ms();
         std::mem::take(&mut self.output)

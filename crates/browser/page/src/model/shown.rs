@@ -98,6 +98,7 @@ impl Model {
             if !choices.has_acted {
                 self.shown.forget_choices();
             }
+            self.layout.notices.retain(|notice| notice.run != Some(run_before));
             self.story_changed();
         }
         self.check_chosen_sentence();

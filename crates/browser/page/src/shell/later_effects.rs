@@ -16,7 +16,8 @@ use crate::state::notices::Notice;
 
 /// Completes the shell and the model. Call this before the views are mounted. `wording` returns a sentence in the page's language.
 pub(crate) fn start(wording: fn(&Sentence) -> String) {
-    LATER.set(Some(LaterCode { carry_out, show }));
+    // If the optimizer saw that these are the only such functions, it would call them directly from the first module.
+    LATER.set(Some(std::hint::black_box(LaterCode { carry_out, show })));
     host::load_later_parts(wording);
 }
 

@@ -1,5 +1,7 @@
 //! The notices that a person has not dismissed yet.
 
+use page_protocol::RunId;
+
 /// The most notices. Beyond this, the oldest are removed.
 const NOTICES_MAX: usize = 50;
 
@@ -12,6 +14,8 @@ pub struct Notice {
     pub is_of_live: bool,
     /// Whether a reload helps. Such a notice has a button for it.
     pub offers_reload: bool,
+    /// The run that it is about, if it ends when the page leaves this run.
+    pub run: Option<RunId>,
 }
 
 impl Notice {
@@ -21,6 +25,7 @@ impl Notice {
             text,
             is_of_live: false,
             offers_reload: false,
+            run: None,
         }
     }
 

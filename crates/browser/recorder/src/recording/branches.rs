@@ -97,7 +97,8 @@ impl Recording {
         self.report_refusal(act);
         if self.next_run > next_run && !is_in_lesson && !self.has_explained_branches {
             self.has_explained_branches = true;
-            self.notify("An action in the past starts a branch. The original run stays as it was.".to_owned());
+            let text = "An action in the past starts a branch. The original run stays as it was.";
+            self.out.push(FromRecorder::NoticeAbout(self.view.run, text.to_owned()));
         }
     }
 

@@ -46,7 +46,7 @@ const SHOWN_IN_VIEWER: [&str; 11] = [
     "own-raft/readers/src/problem.rs",
 ];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
-const FOR_OTHERS: [&str; 19] = [
+const FOR_OTHERS: [&str; 21] = [
     "tests.rs",
     "own-raft/observed/src/published.rs",
     "browser/recorder/src/files/exports/raft_events.rs",
@@ -54,6 +54,8 @@ const FOR_OTHERS: [&str; 19] = [
     "browser/page/src/state/why.rs",
     "browser/recorder/src/why/topic.rs",
     "script_api.rs",
+    "script_values.rs",
+    "browser/page/src/model/scripts.rs",
     "server_run.rs",
     "svg.rs",
     "export",

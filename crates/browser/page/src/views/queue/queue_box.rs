@@ -64,7 +64,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             let mut items = item_views(screen.queue(), None, PLACES);
             if let Some(Harm::Lost(lost)) = screen.harm() {
                 items.push(item(
-                    format!("lost {lost}"),
+                    lost.to_string(),
                     move || view! { <s title="This item is lost">{lost.to_string()}</s> },
                 ));
             }
