@@ -25,6 +25,7 @@ mod load;
 mod news;
 mod reader;
 mod recall;
+mod rollback;
 mod routine;
 mod scene;
 mod suggestion;
@@ -79,7 +80,7 @@ pub struct Story {
     waits: Waits,
     /// Whether one of the waits has ended, and the next update can tell that.
     owes_ending: bool,
-    /// The instant at which it has taken over a [`Recall`].
+    /// The instant at which it has taken over a [`Recall`], or at which the cluster was rolled back.
     remembered_at: Option<Instant>,
     ledger: Ledger,
     tried: Tried,
@@ -267,15 +268,11 @@ impl Story {
         self.close(answers.chain(last).fold(just_before(at), Instant::max), cluster);
     }
 
-    /// Notes that all nodes start anew. Unlike a rollback, a recovery does not undo writes, but `may_lose` them.
-    pub(crate) fn change_history(&mut self, at: Instant, may_lose: bool, cluster: &Cluster) {
+    /// Notes that all nodes start anew with the best log that is left. Writes may be lost.
+    pub(crate) fn note_recovery(&mut self, at: Instant, cluster: &Cluster) {
         self.close_before(at, cluster);
         self.forget_unfinished();
-        if may_lose {
-            self.ledger.doubt(at)
-        } else {
-            self.ledger.roll_back(at)
-        }
+        self.ledger.doubt(at);
     }
 
     fn forget_unfinished(&mut self) {

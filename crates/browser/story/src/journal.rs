@@ -176,8 +176,19 @@ impl Journal {
 
     /// Returns the calls without a result at an instant, the oldest first.
     pub fn open_calls(&self, at: Instant) -> Vec<OpenCall<'_>> {
+        Journal::calls_open_after(self.until(at))
+    }
+
+    /// Returns the calls that the picture of an instant shows. A rollback to this instant ends them only afterwards.
+    pub(crate) fn shown_calls(&self, at: Instant) -> Vec<OpenCall<'_>> {
+        let entries = self.until(at);
+        let rollback = entries.iter().position(|entry| *entry == (at, Record::Rollback));
+        Journal::calls_open_after(&entries[..rollback.unwrap_or(entries.len())])
+    }
+
+    fn calls_open_after(entries: &[Entry]) -> Vec<OpenCall<'_>> {
         let mut open: Vec<OpenCall<'_>> = Vec::new();
-        for (position, (_, record)) in self.until(at).iter().enumerate() {
+        for (position, (_, record)) in entries.iter().enumerate() {
             match record {
                 _ if record.ends_history() => open.clear(),
                 Record::Action(action) if action.acts == [Act::GiveUp] => open.retain(|call| call.client.is_some()),

@@ -112,10 +112,12 @@ impl Lanes {
     pub(crate) fn continued(&self, at: Instant, other: Lanes) -> Lanes {
         let mut lanes = self.clone();
         lanes.roll_back(at);
-        lanes.messages.extend(other.messages);
+        lanes
+            .messages
+            .extend(other.messages.into_iter().filter(|flight| flight.sent >= at));
         lanes.talks = self.talks.continued(at, other.talks);
         for (position, changes) in other.changes.into_iter().enumerate() {
-            for (since, look) in changes {
+            for (since, look) in changes.into_iter().filter(|(since, _)| *since >= at) {
                 lanes.change(position, since, look);
             }
         }

@@ -8,15 +8,14 @@ mod nodes;
 
 use std::collections::VecDeque;
 
-use node::client::Failure;
 use node::protocol::{NodeEvent, Report};
-use raft_core::{Event, Instant, NodeId, Options};
+use raft_core::{Duration, Event, Instant, NodeId, Options};
 use trace::ClientEvent;
 
 use crate::client_talks::Exchange;
 use crate::cluster::Cluster;
 use crate::episodes::{Claim, Episode, Recall, Story};
-use crate::journal::{Act, Action, Author, Journal, Record, Setup};
+use crate::journal::{Act, Action, Author, Entry, Journal, Record, Setup};
 use crate::lanes::Lanes;
 
 /// While the story waits for something, it is also updated at each multiple of this time, in microseconds.
@@ -128,7 +127,10 @@ impl Teller {
     pub fn tell_before(&mut self, end: Instant) -> bool {
         while let Some(at) = self.next_instant().filter(|at| *at < end) {
             self.now = at;
-            let entries = self.entries.take_until(at);
+            let mut entries = self.entries.take_until(at);
+            if let Some(position) = entries.iter().position(|(_, record)| *record == Record::Rollback) {
+                self.tell_before_rollback(entries.drain(..position).as_slice());
+            }
             let mut is_due = !entries.is_empty() || at.0.is_multiple_of(TICK_US);
             entries.iter().for_each(|(_, record)| self.take(record));
             while let Some((_, node, news)) = self.news.pop_front_if(|(then, ..)| *then == at) {
@@ -142,12 +144,63 @@ impl Teller {
         std::mem::take(&mut self.story.has_changed)
     }
 
-    /// Drops everything after an instant, because the cluster was rolled back to it.
-    pub fn roll_back(&mut self, at: Instant) {
+    /// Tells the part of the present instant that comes before a rollback: these entries, and the news of the boots that it ends.
+    fn tell_before_rollback(&mut self, entries: &[Entry]) {
+        let mut is_due = self.now.0.is_multiple_of(TICK_US);
+        for (_, record) in entries.iter().filter(|(_, record)| !is_crash_by_page(record)) {
+            self.take(record);
+            is_due = true;
+        }
+        let count = self.news.partition_point(|(at, ..)| *at == self.now);
+        let (mut resumed, mut earlier) = (Vec::new(), Vec::new());
+        let later = self.news.split_off(count);
+        let present = Vec::from(std::mem::take(&mut self.news));
+        for (position, (at, node, news)) in present.iter().enumerate() {
+            let begins_later =
+                |(_, other, news): &(Instant, NodeId, NodeNews)| other == node && matches!(news, NodeNews::Began(_));
+            if matches!(news, NodeNews::Began(_)) && !present[position + 1..].iter().any(begins_later) {
+                resumed.push(*node);
+            }
+            if resumed.contains(node) {
+                self.news.push_back((*at, *node, news.clone()));
+            } else if !matches!(news, NodeNews::Ended) {
+                earlier.push((*node, news.clone()));
+            }
+        }
+        self.news.extend(later);
+        for (node, news) in earlier {
+            is_due |= self.take_news(node, news);
+        }
+        if is_due {
+            self.story.update(self.now, &self.cluster);
+        }
+    }
+
+    /// Drops everything after an instant, because the cluster was rolled back to it. The journal must lead to this instant.
+    pub fn roll_back(&mut self, at: Instant, journal: &Journal) {
         self.tell_before(at);
-        (self.now, self.entries, self.news) = (at, Journal::default(), VecDeque::new());
-        self.story.roll_back(at);
+        if self.now < at {
+            self.entries.roll_back(at);
+            self.news.retain(|(then, ..)| *then <= at);
+        } else {
+            self.continue_at(at);
+            self.story.rewind(at, journal);
+        }
         self.lanes.roll_back(at);
+    }
+
+    /// Takes over the episodes and the lanes of a run that has left this one. Call [`Teller::roll_back`] next, with the instant `at`.
+    pub fn take_over(&mut self, fork: Instant, at: Instant, episodes: Vec<Episode>, lanes: Lanes) {
+        self.tell_before(fork + Duration(1));
+        self.continue_at(at);
+        self.story.take_over(fork, episodes);
+        self.lanes = self.lanes.continued(fork, lanes);
+    }
+
+    fn continue_at(&mut self, at: Instant) {
+        self.now = at;
+        self.entries = Journal::default();
+        self.news.clear();
     }
 
     /// Ends the story with its run, and with a [`Claim::Violated`] if there is one. Returns the episodes and the lanes.
@@ -166,8 +219,11 @@ impl Teller {
 
     fn take(&mut self, record: &Record) {
         if record.ends_history() {
-            self.story
-                .change_history(self.now, *record != Record::Rollback, &self.cluster);
+            if *record == Record::Rollback {
+                self.story.note_rollback(self.now, &self.cluster);
+            } else {
+                self.story.note_recovery(self.now, &self.cluster);
+            }
             self.cluster.members().into_iter().for_each(|id| self.wipe(id));
             self.cluster.forget_configuration();
         }
@@ -212,21 +268,17 @@ impl Teller {
     }
 
     fn follow_client(&mut self, client: u16, event: &ClientEvent) {
-        let Some(call) = self.story.calls.of_client(client) else {
-            return;
-        };
-        let result = match *event {
-            ClientEvent::Sent(session, sequence) => return call.key = Some((session, sequence)),
-            ClientEvent::Invoked(_) => return,
-            ClientEvent::Returned(result) => result.map_err(Failure::Queue),
-            ClientEvent::Cancelled => Err(Failure::Cancelled),
-            ClientEvent::GaveUp => Err(Failure::OutcomeUnknown),
-        };
-        call.result = Some((self.now, result));
-        if let Some(node) = call.beside {
+        if let Some(call) = self.story.calls.follow(client, event, self.now)
+            && let (Some(node), Some((_, result))) = (call.beside, call.result)
+        {
             self.lanes.talks.add(self.now, node, Exchange::Ending(result.ok()));
         }
     }
+}
+
+/// Reports whether the page ends a Worker by itself, as it does for a rollback.
+fn is_crash_by_page(record: &Record) -> bool {
+    matches!(record, Record::Action(action) if action.author == Author::Page && matches!(action.acts[0], Act::Crash(_)))
 }
 
 fn begins_episode(record: &Record) -> bool {

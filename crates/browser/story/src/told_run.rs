@@ -11,7 +11,7 @@ use crate::lanes::Lanes;
 /// What the recorder has told of a run other than the live one.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ToldRun {
-    /// The run.
+    /// The run. [`LIVE`](page_protocol::LIVE) stands for the one from which a rollback is about to continue.
     pub run: RunId,
     /// The last instant that it shares with the live run. The page has its own story up to there.
     pub shared_until: Option<Instant>,

@@ -44,7 +44,7 @@ impl Journal {
     /// Likewise, with a ticket for each call whose author passes a test.
     pub fn viewpoint_of(&self, at: Instant, is_own: fn(Author) -> bool) -> Viewpoint {
         let own = self
-            .open_calls(at)
+            .shown_calls(at)
             .into_iter()
             .filter(|call| is_own(call.action.author));
         let tickets = own.enumerate().map(|(position, call)| Ticket {

@@ -142,6 +142,10 @@ impl Model {
         let Ok(told) = codec::decode::<ToldRun>(bytes) else {
             return;
         };
+        if told.run == LIVE {
+            self.narration.live.next_past = Some(told);
+            return;
+        }
         self.shown.told = told.after(self.live_story(), &self.narration.live.teller.lanes);
         // The new journal has the queue of the last call.
         if let Some(past) = &mut self.shown.past {

@@ -86,7 +86,13 @@ impl Model {
 
     /// Returns what the journal says of the shown instant, with what the person has chosen there.
     pub fn viewpoint(&self) -> Viewpoint {
-        let (journal, at) = (self.shown_journal(), self.shown_at());
+        // In the present, a rollback to this very instant has ended the calls already.
+        let at = if self.shows_past() {
+            self.shown_at()
+        } else {
+            self.now + Duration(1)
+        };
+        let journal = self.shown_journal();
         // The learner is the client of a lesson.
         let told = if self.shows_lesson() {
             journal.viewpoint_of(at, |_| true)

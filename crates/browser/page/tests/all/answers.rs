@@ -246,6 +246,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         | C::Altered { .. }
         | C::Pending
         | C::HandsOver { .. }
+        | C::Abandoned { .. }
         | C::Recovered
         | C::Declines { .. }
         | C::Unfinished

@@ -444,7 +444,7 @@ fn a_rollback_drops_later_sentences() {
     follow(&mut stage, &crash);
     let whole = stage.story().episodes().to_vec();
 
-    stage.live.teller.roll_back(whole[1].began);
+    stage.live.teller.roll_back(whole[1].began, &stage.live.journal);
     let kept = stage.story().episodes();
     assert_eq!((kept.len(), &kept[0]), (2, &whole[0]));
     assert_eq!(
@@ -452,7 +452,7 @@ fn a_rollback_drops_later_sentences() {
         (&whole[1].sentences[..1], Some(whole[1].began))
     );
 
-    stage.live.teller.roll_back(whole[0].began);
+    stage.live.teller.roll_back(whole[0].began, &stage.live.journal);
     assert_eq!(stage.story().episodes(), []);
     let crash = Suggestion::CrashLeader(stage.cluster.leader().unwrap().id);
     follow(&mut stage, &crash);

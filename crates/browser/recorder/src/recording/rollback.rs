@@ -12,6 +12,7 @@
 //! An undo needs only steps 3 to 5: the old logs still exist. Either way, a new live run starts on the timeline. It continues from the earlier
 //! runs like a branch, and if those are deleted, it starts at the instant of the rollback.
 
+mod members;
 mod recovery;
 mod separate_clusters;
 
@@ -225,40 +226,6 @@ impl Recording {
         }
     }
 
-    /// Returns every member at an instant of a run: its node as it ran, or as it would start from its disk if it was down; and how it has to
-    /// continue. The node is `None` if the recorder has never seen it run.
-    pub(super) fn members_at(&self, run: &Run, at: Instant) -> Vec<(Option<Node>, Resumed)> {
-        let moment = self.run_at(run, at).checked_run.tape.cluster_at(at);
-        let down = |(id, node): &(NodeId, Option<Node>)| match node {
-            Some(_) => None,
-            None => Some(self.disk_at(run, *id, at)?.starts_as),
-        };
-        let down: Vec<Option<Node>> = moment.nodes.iter().map(down).collect();
-        let (rules, options) = (self.rules_at(run, &moment), self.options_at(run, &moment));
-        let resumed = |((id, node), last): (&(NodeId, Option<Node>), &Option<Node>)| Resumed {
-            id: *id,
-            runs: node.is_some(),
-            paused: node.as_ref().is_some_and(Node::is_paused),
-            cut: moment.cut_from(*id, last.as_ref()),
-            rules,
-            options: Options {
-                empty_disk: node
-                    .as_ref()
-                    .or(last.as_ref())
-                    .map_or(options.empty_disk, |node| node.options().empty_disk),
-                ..options.clone()
-            },
-            from: None,
-        };
-        let resumed: Vec<Resumed> = moment.nodes.iter().zip(&down).map(resumed).collect();
-        let nodes = moment
-            .nodes
-            .into_iter()
-            .zip(down)
-            .map(|((_, node), last)| node.or(last));
-        nodes.zip(resumed).collect()
-    }
-
     /// Checks that a rollback or an undo can start, or returns a notice. A separate cluster needs no epoch of this one.
     fn check_ready(&self, is_own: bool) -> Result<(), String> {
         if self.rollback.transition.is_some() {
@@ -369,6 +336,9 @@ impl Recording {
             return false;
         }
         self.rollback.epochs = transition.to;
+        if let Some(source) = transition.from.as_ref().map(|(id, _)| *id).or(self.rollback.run_before) {
+            self.send_new_past(source, transition.at);
+        }
         let nodes: Vec<NodeId> = transition.nodes.iter().map(|node| node.id).collect();
         self.start_new_live_run(&nodes, transition.from, transition.at, transition.recovery.is_some());
         if let Some(recovery) = transition.recovery {
@@ -401,7 +371,7 @@ impl Recording {
             live.continue_from(self.live(), at);
         } else if let Some(run) = from.as_ref().and_then(|(id, _)| self.runs.get(id)) {
             let source = self.run_at(run, at);
-            let members = source.checked_run.tape.cluster_at(at).nodes.into_iter();
+            let members = members::nodes_as_shown(source, at).nodes.into_iter();
             let members: Vec<Node> = members
                 .filter_map(|(member, node)| node.or_else(|| Some(self.disk_at(run, member, at)?.into_promised())))
                 .collect();

@@ -126,6 +126,30 @@ impl Recording {
         self.completed(run, self.replay(run, after, until, recall)).teller
     }
 
+    /// Sends the story of a run from which the live cluster is about to continue, unless the page has told it up to that instant.
+    pub(super) fn send_new_past(&mut self, source: RunId, at: Instant) {
+        let Some(run) = self.runs.get(&source).map(|run| self.run_at(run, at)) else {
+            return;
+        };
+        if !self.stories.are_wanted || run.id == self.run_at(self.live(), at).id {
+            return;
+        }
+        // The story begins before the fork, because it must know what was unfinished there.
+        let replay = self.completed(run, self.replay(run, Instant(0), at, &Recall::default()));
+        let (episodes, lanes) = replay.teller.interrupt(at);
+        let told = ToldRun {
+            run: LIVE,
+            shared_until: Some(self.fork_point(run, at)),
+            is_what_if: false,
+            until: at,
+            node_count: 0,
+            episodes,
+            lanes,
+            journal: replay.journal,
+        };
+        self.out.push(FromRecorder::Story(codec::encode(&told)));
+    }
+
     /// Returns the story of the shown run at once.
     pub(crate) fn shown_story(&self) -> ToldRun {
         let run = self.run_shown();

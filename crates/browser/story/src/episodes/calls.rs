@@ -3,6 +3,7 @@
 use ftqueue::{Answer, Operation};
 use node::client::Failure;
 use raft_core::{Instant, LogIndex, NodeId, Rule, Rules, Term};
+use trace::ClientEvent;
 
 use super::claim::{Caller, Claim, Detour};
 use super::ledger::{WriteId, write_id};
@@ -167,6 +168,23 @@ impl Calls {
         if let Some(call) = self.of(id) {
             (call.client, call.operation) = (Some((client, at)), operation.clone());
         }
+    }
+
+    /// Notes an event of a client. Returns its call if the event is the result.
+    pub(crate) fn follow(&mut self, client: u16, event: &ClientEvent, at: Instant) -> Option<&Call> {
+        let call = self.of_client(client)?;
+        let result = match *event {
+            ClientEvent::Sent(session, sequence) => {
+                call.key = Some((session, sequence));
+                return None;
+            }
+            ClientEvent::Invoked(_) => return None,
+            ClientEvent::Returned(result) => result.map_err(Failure::Queue),
+            ClientEvent::Cancelled => Err(Failure::Cancelled),
+            ClientEvent::GaveUp => Err(Failure::OutcomeUnknown),
+        };
+        call.result = Some((at, result));
+        Some(call)
     }
 
     /// Ends the calls that wait in line.

@@ -291,6 +291,8 @@ pub enum Claim {
     InLine { operation: Operation, first: Operation },
     /// The node was said to lag or to rejoin. Now it follows the leader, and has its committed entries.
     Level { node: NodeId, leader: NodeId },
+    /// The operation had no result at the instant to which the cluster was rolled back. With `was_sent`, a client had taken it.
+    Abandoned { operation: Operation, was_sent: bool },
 }
 
 impl Claim {
@@ -305,6 +307,7 @@ impl Claim {
                     | Claim::Protects { .. }
                     | Claim::Declines { .. }
                     | Claim::Answered { .. }
+                    | Claim::Abandoned { .. }
             )
     }
 
@@ -382,6 +385,7 @@ impl Claim {
             | C::AnsweredMany { .. }
             | C::Waits { .. }
             | C::InLine { .. }
+            | C::Abandoned { .. }
             | C::Split { .. }
             | C::Pending
             | C::Stranded { .. }

@@ -20,7 +20,7 @@ pub struct Recall {
     unfinished: Unfinished,
     hidden_writes: Vec<(LogIndex, WriteId)>,
     may_have_lost: bool,
-    has_lost_majority: bool,
+    pub(super) has_lost_majority: bool,
     said: Said,
 }
 
@@ -58,6 +58,25 @@ pub(super) struct Said {
     pub(super) lacks_data: bool,
     /// The entry that a node has dropped.
     pub(super) dropped: Option<LogIndex>,
+}
+
+impl Recall {
+    pub(super) fn has_call(&self, id: ActionId) -> bool {
+        self.calls.iter().any(|call| call.id == id)
+    }
+
+    /// Returns the endings that the story owed, with the request for which an episode waited.
+    pub(super) fn waits(&self) -> Waits {
+        let (request, mut waits) = match self.unfinished.clone() {
+            Unfinished::Nothing => (None, Waits::default()),
+            Unfinished::Request(request) => (Some(request), Waits::default()),
+            Unfinished::More { request, waits, .. } => (request, waits),
+        };
+        if let Some(request) = request {
+            waits.add_request(request);
+        }
+        waits
+    }
 }
 
 impl Story {

@@ -262,6 +262,10 @@ impl Tried {
         self.all |= 1 << Step::LoseMajority as u32;
     }
 
+    pub(super) fn forget_lost_majority(&mut self) {
+        self.all &= !(1 << Step::LoseMajority as u32);
+    }
+
     /// Reports whether an episode has ended without a majority.
     pub(super) fn has_lost_majority(&self) -> bool {
         self.has(Step::LoseMajority)

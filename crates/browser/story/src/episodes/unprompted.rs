@@ -13,21 +13,22 @@ use crate::cluster::Cluster;
 impl Story {
     /// Adds an episode for each such thing. With `is_cut_short`, an action follows, so nothing can wait.
     pub(super) fn tell_unprompted(&mut self, now: Instant, cluster: &Cluster, is_cut_short: bool) {
+        // The first episode of a link can owe an ending or a sum, although no episode is open before it.
+        let may_end = self.remembered_at != Some(now);
+        if may_end {
+            self.tell_ended_calls(now, cluster);
+        }
         let wait = if is_cut_short {
             Duration(0)
         } else {
             self.timing.election_min
         };
-        while let Some(won) = self.news.take_election(now, wait, &self.timing) {
-            self.tell_election(&won, now, cluster);
-        }
+        self.tell_elections(now, wait, cluster);
         // An election is told when its winner has committed. Later events must be told after it.
         if self.news.has_winner {
             return;
         }
         self.tell_losses(cluster);
-        // The first episode of a link can owe an ending or a sum, although no episode is open before it.
-        let may_end = self.remembered_at != Some(now);
         if may_end && let Some(request) = self.request.take_if(|open| open.is_fulfilled(cluster)) {
             self.waits.add_request(request);
         }
@@ -78,7 +79,16 @@ impl Story {
     pub(super) fn look_for_ending(&mut self, cluster: &Cluster) {
         let is_fulfilled = |request: &Request| request.is_fulfilled(cluster);
         self.owes_ending = self.scene.is_none()
-            && (self.request.as_ref().is_some_and(is_fulfilled) || self.waits.due_ending(cluster).is_some());
+            && (self.request.as_ref().is_some_and(is_fulfilled)
+                || !self.waits.ended_calls.is_empty()
+                || self.waits.due_ending(cluster).is_some());
+    }
+
+    /// Adds an episode for each election whose winner has committed, or has had so much time for that.
+    pub(super) fn tell_elections(&mut self, now: Instant, wait: Duration, cluster: &Cluster) {
+        while let Some(won) = self.news.take_election(now, wait, &self.timing) {
+            self.tell_election(&won, now, cluster);
+        }
     }
 
     fn tell_election(&mut self, won: &Election, now: Instant, cluster: &Cluster) {

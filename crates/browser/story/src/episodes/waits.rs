@@ -5,6 +5,7 @@ use raft_core::{Event, LeadershipEvent, MembershipEvent, NodeId, Standing};
 use serde::{Deserialize, Serialize};
 
 use super::claim::Claim;
+use super::rollback::EndedCall;
 use super::scene::Request;
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, shortage, steady_leader, team};
@@ -22,18 +23,31 @@ pub(super) struct Waits {
     lagging: Vec<NodeId>,
     /// Whether the story has said that no leader works.
     lacks_leader: bool,
+    /// The calls that a rollback has ended.
+    pub(super) ended_calls: Vec<EndedCall>,
 }
 
 impl Waits {
     /// Takes over a request for which no episode waits any longer.
     pub(super) fn add_request(&mut self, request: Request) {
         if request.is_transfer() {
-            self.requests.retain(|earlier| !earlier.is_transfer());
+            self.forget_transfers();
         }
         if self.requests.len() >= REQUESTS_MAX {
             self.requests.remove(0);
         }
         self.requests.push(request);
+    }
+
+    pub(super) fn forget_transfers(&mut self) {
+        self.requests.retain(|request| !request.is_transfer());
+    }
+
+    /// Removes the latest transfer, or the latest change of the members.
+    pub(super) fn forget_last_request(&mut self, is_transfer: bool) -> Option<Request> {
+        let is_of_kind = |request: &Request| request.is_transfer() == is_transfer;
+        let position = self.requests.iter().rposition(is_of_kind)?;
+        Some(self.requests.remove(position))
     }
 
     /// Ends the latest request that an event refuses, and returns the statement about that. `open` is later than all others.
@@ -46,7 +60,7 @@ impl Waits {
         if open.as_ref().is_some_and(is_refused) {
             *open = None;
         } else {
-            self.requests.remove(self.requests.iter().rposition(is_refused)?);
+            self.forget_last_request(is_transfer)?;
         }
         Some(Claim::Declines { node, is_transfer })
     }

@@ -375,6 +375,16 @@ fn text(claim: &Claim) -> String {
             format!("Votes need {round_trip_ms} ms to return. {leader} has stretched its timeout to {timeout_ms} ms.")
         }
         C::Lags { node, leader } => format!("{node} has not caught up with {leader} yet."),
+        C::Abandoned { operation, was_sent } => {
+            if *was_sent {
+                format!(
+                    "The rollback has ended the wait for “{}”. It may still take effect.",
+                    name(operation)
+                )
+            } else {
+                format!("The rollback has ended “{}” before it was sent.", name(operation))
+            }
+        }
         C::Level { node, leader } => format!("{node} has caught up with {leader}."),
         C::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
         C::Violated { guarantee, node, rival } => {

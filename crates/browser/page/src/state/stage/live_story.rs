@@ -6,7 +6,7 @@
 use node::protocol::Report;
 use raft_core::{Duration, Instant, NodeId};
 use story::journal::{Act, Action, ActionId, Author, Entry, Journal, LoadSum, RecentCalls, Record, Setup, just_before};
-use story::{NodeNews, Teller};
+use story::{NodeNews, Teller, ToldRun};
 
 /// From this lag on, the story asks for reports even if no sentence waits. A paused node reports nothing by itself.
 const LAG_ASKED: Duration = Duration::from_millis(2_000);
@@ -48,6 +48,8 @@ pub struct LiveStory {
     pub teller: Teller,
     /// The calls of the load that the journal does not have yet.
     pub load: LoadSum,
+    /// The story of the run from which the next rollback continues, if that is not the live run.
+    pub next_past: Option<ToldRun>,
     recent_calls: RecentCalls,
     /// Whether the nodes are servers. They confirm no instants, so the story takes their reports as they come.
     has_servers: bool,
@@ -119,8 +121,11 @@ impl LiveStory {
                 }
             }
             StoryInput::Resumed(reason) => {
+                if let Some(told) = self.next_past.take() {
+                    self.take_over(told, now);
+                }
                 self.journal.roll_back(now);
-                self.teller.roll_back(now);
+                self.teller.roll_back(now, &self.journal);
                 (self.gesture, self.setup, self.running, self.load, self.recent_calls) = Default::default();
                 self.take(
                     now,
@@ -131,6 +136,14 @@ impl LiveStory {
                 );
             }
         }
+    }
+
+    fn take_over(&mut self, told: ToldRun, now: Instant) {
+        let fork = told.shared_until.unwrap_or_default();
+        self.teller.take_over(fork, now, told.episodes, told.lanes);
+        self.journal = told.journal;
+        let ids = self.journal.actions(now).map(|(_, action)| action.id);
+        self.last_id = ids.fold(self.last_id, ActionId::max);
     }
 
     /// Writes an action, and returns the number that it gives to it. Until [`LiveStory::end_gesture`], acts of one kind join the first.

@@ -49,6 +49,8 @@ pub(super) struct Diary {
     pub(super) committed: Vec<(Instant, LogIndex, Entry<Command>)>,
     pub(super) events: Vec<(Instant, NodeId, NodeEvent)>,
     pub(super) calls: Vec<Called>,
+    /// The operations that had no result at the instant of a rollback.
+    pub(super) abandoned: Vec<Operation>,
     /// The calls of the load that have succeeded, and those that have failed.
     pub(super) load_done: usize,
     pub(super) load_failed: usize,

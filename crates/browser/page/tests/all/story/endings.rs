@@ -6,7 +6,7 @@ use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use story::cluster::Cluster;
 use story::journal::Author;
-use story::{Act, Claim, Episode, Headline, headline};
+use story::{Act, Claim, Episode, Headline, call_name, headline};
 
 use super::one_story::{begin_visit, check_file_and_links, visited};
 use super::reading::push;
@@ -61,7 +61,13 @@ fn ends(later: &Claim, earlier: &Claim) -> bool {
             _ => later.actor() == Some(*node) && ["Level", "Members", "Wins", "Elected"].contains(&&*kind(later)),
         },
         (Claim::Waits { operation, .. } | Claim::Stranded { operation, .. } | Claim::InLine { operation, .. }, _) => {
-            matches!(later, Claim::Answered { operation: answered, .. } if answered == operation)
+            // A call has only the likely id of its queue until a client takes it.
+            match later {
+                Claim::Answered { operation: ended, .. } | Claim::Abandoned { operation: ended, .. } => {
+                    call_name(ended) == call_name(operation)
+                }
+                _ => false,
+            }
         }
         _ => [
             "Wins",

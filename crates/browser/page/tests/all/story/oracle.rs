@@ -326,6 +326,7 @@ impl Oracle<'_> {
                     && all - lost < truth::needed(*all, self.is_halved)
                     && self.by_members(|members| voter_sets(members).iter().any(is_count))
             }
+            C::Abandoned { operation, .. } => self.diary.abandoned.contains(operation),
             C::Recovered => {
                 // A person can have started a node at the same instant, before the recovery.
                 let booted = |id: NodeId| {

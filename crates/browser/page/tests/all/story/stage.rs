@@ -506,7 +506,9 @@ impl<'a> Stage<'a> {
             .for_each(|told| told.retain(|sentence| sentence.at <= to));
         self.check_sentences();
         self.diary.committed.retain(|(at, ..)| *at <= to);
-        self.diary.calls.clear();
+        let is_open = |called: &Called| called.result.is_none_or(|(at, _)| at > to);
+        let open = self.diary.calls.drain(..).filter(is_open);
+        self.diary.abandoned.extend(open.map(|called| called.operation));
         self.busy.values_mut().for_each(|(_, action)| *action = None);
         self.reports.clear();
         for id in self.diary.truth.ids() {

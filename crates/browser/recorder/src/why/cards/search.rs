@@ -159,6 +159,7 @@ impl Search<'_> {
             | C::Lags { .. }
             | C::Level { .. }
             | C::InLine { .. }
+            | C::Abandoned { .. }
             | C::Unseen
             | C::Violated { .. } => None,
         }

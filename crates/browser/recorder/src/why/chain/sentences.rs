@@ -237,6 +237,7 @@ impl Chain<'_> {
             | Told::Altered { .. }
             | Told::Pending
             | Told::HandsOver { .. }
+            | Told::Abandoned { .. }
             | Told::Recovered => return None,
             // No single recorded value stands for these.
             Told::Declines { .. } | Told::Unfinished | Told::Stretched { .. } | Told::Unseen => return None,
