@@ -11,14 +11,19 @@ pub(crate) const RUNS_MAX: usize = 32;
 const ROOM_WARNED: usize = 4;
 
 impl Recording {
+    /// Counts the runs that the page lists. A person cannot delete the others.
+    fn listed_count(&self) -> usize {
+        self.runs.keys().filter(|id| !self.is_empty_start(**id)).count()
+    }
+
     /// Returns how many more runs fit.
     pub(crate) fn room(&self) -> usize {
-        RUNS_MAX.saturating_sub(self.runs.len())
+        RUNS_MAX.saturating_sub(self.listed_count())
     }
 
     /// Checks that so many more runs fit, or returns a notice that says how many must go.
     pub(crate) fn require_room(&self, needed: usize) -> Result<(), String> {
-        let count = self.runs.len();
+        let count = self.listed_count();
         let lacking = (count + needed).saturating_sub(RUNS_MAX);
         if lacking == 0 {
             return Ok(());
@@ -32,7 +37,7 @@ impl Recording {
     pub(super) fn warn_of_limit(&mut self) {
         let is_near = self.room() <= ROOM_WARNED;
         if is_near && !self.has_warned_of_limit {
-            let count = self.runs.len();
+            let count = self.listed_count();
             self.notify(format!(
                 "You have {count} of at most {RUNS_MAX} runs. Each new branch is one more."
             ));
