@@ -1,6 +1,7 @@
 //! [`RunFiles`]: opens runs from files and links, exports them, and saves them for the next visit.
 
 mod boots;
+mod earlier_runs;
 mod exports;
 mod opening;
 mod passages;

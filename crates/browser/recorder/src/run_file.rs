@@ -23,6 +23,9 @@ pub(crate) mod growing;
 mod link_text;
 mod unanswered;
 pub(crate) mod visit;
+mod writing;
+
+use std::ops::Range;
 
 use node::Node;
 use node::bounded_decode::{BoundedDecodeError, take_within};
@@ -36,10 +39,11 @@ use trace::tape::{InFlightFrame, NodeSegment, Origin, TAPE_BYTES_MAX, TapeReader
 use trace::{Alteration, ClientEvent, UserAction};
 
 pub use self::error::RunFileError;
-use self::frames::{FrameReader, FrameWriter};
+use self::frames::FrameReader;
 pub(crate) use self::link_text::{from_base64, to_base64};
 pub(crate) use self::unanswered::Unanswered;
 use self::unanswered::check_unanswered;
+pub(crate) use self::writing::{write_in_steps, write_sections};
 use crate::BUILD;
 use crate::run::Mark;
 use crate::task::{self, Yielder};
@@ -70,6 +74,8 @@ const STATE_MEMORY_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub(crate) const BRANCHES_MAX: usize = 31;
 const ACTS_MAX: usize = 4_096;
 const CALLS_MAX: usize = 1_000_000;
+/// The maximum number of earlier sections in a file.
+pub(crate) const EARLIER_MAX: usize = 12;
 /// The maximum length of a request to change the members, in bytes.
 const CHANGE_BYTES_MAX: usize = 1_024;
 /// How many steps and how many client calls are written in one part.
@@ -211,6 +217,8 @@ pub(crate) enum RunFilePart {
     Alterations(Vec<(Instant, Alteration)>),
     /// The journals. They come before the first run.
     Journals(Journals),
+    /// The head of an earlier section. Its parts follow. The section before it in the file continues from its shown run and instant.
+    Earlier(Box<Head>),
 }
 
 /// A file that passed all checks of the first pass.
@@ -221,6 +229,12 @@ pub(crate) struct Opened<'a> {
     pub(crate) build: String,
     pub(crate) unanswered: Unanswered,
     pub(crate) journals: Journals,
+    /// The number of sections in the file. They share the limits of memory.
+    pub(crate) section_count: usize,
+    /// The positions of its own parts among all parts of the file.
+    own: Range<usize>,
+    /// Those of each earlier section, the latest first. Each begins with its head.
+    earlier: Vec<Range<usize>>,
     packed: &'a [u8],
 }
 
@@ -231,81 +245,51 @@ struct Packed<'a> {
     bytes: &'a [u8],
 }
 
-impl Opened<'_> {
+impl<'a> Opened<'a> {
     /// Reads the parts a second time. Each comes with the share of the file that has been read, from 0 to 1.
     pub(crate) fn parts(&self) -> impl Iterator<Item = (RunFilePart, f64)> {
+        self.parts_at(self.own.clone())
+    }
+
+    fn parts_at(&self, positions: Range<usize>) -> impl Iterator<Item = (RunFilePart, f64)> {
         let mut frames = FrameReader::new(self.packed);
-        let _ = frames.next(HEAD_BYTES_MAX);
-        std::iter::from_fn(move || {
+        for _ in 0..=positions.start {
+            let _ = frames.next(PART_BYTES_MAX);
+        }
+        positions.map_while(move |_| {
             let frame = frames.next(PART_BYTES_MAX).ok()??;
             Some((decoded(&frame, PART_MEMORY_BYTES_MAX).ok()?, frames.done()))
         })
     }
-}
 
-/// Returns the bytes of a file, and packs them in small steps. `part` is the share of this work in the whole task, from 0 to 1.
-///
-/// # Errors
-/// The file would exceed the limits for opening it.
-pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64) -> Result<Vec<u8>, RunFileError> {
-    if saved.bytes() > RUN_BYTES_MAX {
-        return Err(RunFileError::TooLarge);
+    /// Returns the earlier sections, the latest first.
+    pub(crate) fn earlier_sections(&self) -> impl DoubleEndedIterator<Item = Result<Opened<'a>, RunFileError>> {
+        self.earlier.iter().map(|positions| self.section_at(positions.clone()))
     }
-    let mut frames = FrameWriter::new();
-    frames.put(&saved.head)?;
-    let mut unanswered = saved.unanswered;
-    unanswered
-        .requests
-        .drain(..unanswered.requests.len().saturating_sub(ACTS_MAX));
-    if unanswered != Unanswered::default() {
-        frames.put(&RunFilePart::Unanswered(unanswered))?;
-    }
-    if saved.journals != Journals::default() {
-        frames.put(&RunFilePart::Journals(saved.journals))?;
-    }
-    match saved.root {
-        Root::Scenario(bytes) => frames.put(&RunFilePart::Scenario(bytes))?,
-        Root::Segments(mut reader) => {
-            if !saved.ablations.is_empty() {
-                frames.put(&RunFilePart::Ablations(saved.ablations))?;
-            }
-            if !saved.alterations.is_empty() {
-                frames.put(&RunFilePart::Alterations(saved.alterations))?;
-            }
-            while let Some(segment) = reader.next() {
-                for segment in in_parts(segment) {
-                    frames.put(&RunFilePart::Segments(segment))?;
-                }
-                yielder.pause(part * (1.0 - CHECKING) * reader.done()).await;
+
+    fn section_at(&self, positions: Range<usize>) -> Result<Opened<'a>, RunFileError> {
+        let mut parts = self.parts_at(positions.clone()).map(|(part, _)| part);
+        let Some(RunFilePart::Earlier(head)) = parts.next() else {
+            return Err(RunFileError::Damaged);
+        };
+        let mut section = Opened {
+            head: *head,
+            build: self.build.clone(),
+            unanswered: Unanswered::default(),
+            journals: Journals::default(),
+            section_count: self.section_count,
+            own: positions,
+            earlier: Vec::new(),
+            packed: self.packed,
+        };
+        for part in parts.take(2) {
+            match part {
+                RunFilePart::Unanswered(unanswered) => section.unanswered = unanswered,
+                RunFilePart::Journals(journals) => section.journals = journals,
+                _ => {}
             }
         }
-    }
-    let calls = &saved.client_events[saved.client_events.len().saturating_sub(CALLS_MAX)..];
-    for some in calls.chunks(CALLS_A_PART) {
-        frames.put(&RunFilePart::ClientEvents(some.to_vec()))?;
-        yielder.pause(part * (1.0 - CHECKING)).await;
-    }
-    let bytes = with_packed(&[&frames.end()?]);
-    // The page must be able to open every file that it saves.
-    yielder.continue_from(yielder.done());
-    read_in(&bytes, yielder, part * CHECKING).await?;
-    Ok(bytes)
-}
-
-/// Splits a segment so that each part of the file stays within the limits of a reader.
-fn in_parts(segment: NodeSegment) -> Vec<NodeSegment> {
-    let NodeSegment { node, boot, segment } = segment;
-    match segment {
-        TapeSegment::Steps(mut steps) if steps.len() > STEPS_A_PART => {
-            let mut parts = Vec::new();
-            while !steps.is_empty() {
-                let rest = steps.split_off(steps.len().min(STEPS_A_PART));
-                let segment = TapeSegment::Steps(std::mem::replace(&mut steps, rest));
-                parts.push(NodeSegment { node, boot, segment });
-            }
-            parts
-        }
-        segment => vec![NodeSegment { node, boot, segment }],
+        Ok(section)
     }
 }
 
@@ -415,9 +399,15 @@ async fn read_in<'a>(bytes: &'a [u8], yielder: &Yielder, part: f64) -> Result<Op
         seen.check(&head, decoded_part).map_err(by_build)?;
         yielder.pause(part * frames.done()).await;
     }
+    let mut ends = seen.section_starts.iter().copied().chain([seen.parts]);
+    let own = 0..ends.next().unwrap_or_default();
+    let earlier = seen.section_starts.iter().zip(ends).map(|(start, end)| *start..end);
     Ok(Opened {
         head,
         build: build.to_owned(),
+        section_count: 1 + seen.section_starts.len(),
+        own,
+        earlier: earlier.collect(),
         unanswered: seen.unanswered.unwrap_or_default(),
         journals: seen.journals.unwrap_or_default(),
         packed,
@@ -485,6 +475,10 @@ struct Seen {
     founders: Option<usize>,
     unanswered: Option<Unanswered>,
     journals: Option<Journals>,
+    /// The positions of the heads of earlier sections.
+    section_starts: Vec<usize>,
+    /// The number of nodes at the start of the last of these sections.
+    earlier_members: Option<u8>,
 }
 
 impl Seen {
@@ -493,7 +487,16 @@ impl Seen {
             return Err(RunFileError::Wrong("something follows the scenario"));
         }
         self.parts += 1;
+        let members = self.earlier_members.unwrap_or(head.members);
         match part {
+            RunFilePart::Earlier(_) if self.section_starts.len() == EARLIER_MAX => return Err(RunFileError::TooLarge),
+            RunFilePart::Earlier(earlier) => {
+                check_head(&earlier)?;
+                self.section_starts.push(self.parts - 1);
+                self.earlier_members = Some(earlier.members);
+                self.highest = 0;
+                self.founders = None;
+            }
             RunFilePart::Scenario(bytes) => {
                 self.is_scenario = true;
                 let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
@@ -513,7 +516,7 @@ impl Seen {
                     | TapeSegment::Down {
                         starts_as: Some(state), ..
                     } => {
-                        let founders = check_state(head, node, &state)?;
+                        let founders = check_state(members, node, &state)?;
                         if *self.founders.get_or_insert(founders) != founders {
                             return Err(RunFileError::Wrong("a node has the state of another node"));
                         }
@@ -522,7 +525,7 @@ impl Seen {
                     TapeSegment::Began { .. } => return Err(RunFileError::Wrong("a node starts from a log file")),
                     TapeSegment::Ended { .. } | TapeSegment::Down { starts_as: None, .. } => {}
                 }
-                if !is_possible(node) || node.0 > self.highest.max(head.members) {
+                if !is_possible(node) || node.0 > self.highest.max(members) {
                     return Err(RunFileError::Wrong("it has inputs of a node that is no member"));
                 }
             }
@@ -530,12 +533,16 @@ impl Seen {
             RunFilePart::Alterations(all) if all.len() > ACTS_MAX => return Err(RunFileError::TooLarge),
             RunFilePart::Ablations(_) | RunFilePart::Alterations(_) => {}
             RunFilePart::Journals(journals) if journals.first.as_ref().is_none_or(Journal::is_sound) => {
-                self.journals = Some(journals)
+                if self.section_starts.is_empty() {
+                    self.journals = Some(journals);
+                }
             }
             RunFilePart::Journals(_) => return Err(RunFileError::Wrong("a part of it cannot be read")),
             RunFilePart::Unanswered(unanswered) => {
                 check_unanswered(&unanswered)?;
-                self.unanswered = Some(unanswered);
+                if self.section_starts.is_empty() {
+                    self.unanswered = Some(unanswered);
+                }
             }
         }
         self.check_limits()
@@ -550,12 +557,12 @@ impl Seen {
 }
 
 /// Checks that a saved state belongs to this node and this cluster, and that a node can be in it. Returns its number of founders.
-fn check_state(head: &Head, id: NodeId, bytes: &[u8]) -> Result<usize, RunFileError> {
+fn check_state(members: u8, id: NodeId, bytes: &[u8]) -> Result<usize, RunFileError> {
     let Some((&node::protocol::PROTOCOL_VERSION, body)) = bytes.split_first() else {
         return Err(RunFileError::Wrong("the state of a node cannot be read"));
     };
     match take_within::<Node>(body, STATE_MEMORY_BYTES_MAX) {
-        Ok((node, _)) if node.view().id == id && node.members().len() <= usize::from(head.members) => {}
+        Ok((node, _)) if node.view().id == id && node.members().len() <= usize::from(members) => {}
         Ok(_) => return Err(RunFileError::Wrong("a node has the state of another node")),
         Err(BoundedDecodeError::Spent) => return Err(RunFileError::TooLarge),
         Err(BoundedDecodeError::Malformed) => return Err(RunFileError::Wrong("the state of a node cannot be read")),

@@ -18,6 +18,7 @@ use trace::export::Format;
 use trace::{RunEvent, RunEventKind};
 
 use super::RunFiles;
+use super::earlier_runs::earlier_runs;
 use super::saved_runs::{file_name, saved_run, test_of};
 use crate::recording::Recording;
 use crate::recording::format;
@@ -226,7 +227,8 @@ impl RunFiles {
         let Some((run, saved)) = saved else {
             return recording.notify("The run cannot be saved: it was deleted.".to_owned());
         };
-        let begins = from.max(story_begins(recording, run));
+        let earlier = earlier_runs(recording, run, at, (tries == 0).then_some(&saved));
+        let begins = from.max(story_begins(recording, run)).max(earlier.begins);
         let to = Target::File {
             name: format!("{}.ftqr", beginning(&run.labelled(&file_name(&run.name)), begins)),
             mime: "application/octet-stream",
@@ -234,7 +236,7 @@ impl RunFiles {
             saves: Some((id, at, from, tries)),
         };
         let work = move |mut out: Written, yielder: Rc<Yielder>| async move {
-            out.write_all(&run_file::write_in_steps(saved, &yielder, 1.0).await?)
+            out.write_all(&run_file::write_sections(saved, earlier.sections, &yielder, 1.0).await?)
         };
         self.start_export(recording, Export::new(title(ExportKind::File), to, work));
     }

@@ -9,6 +9,7 @@ use raft_core::{Instant, NodeId};
 use sim::file::FileError;
 
 use super::RunFiles;
+use super::earlier_runs::runs_of_sections;
 use super::saved_runs::{differs_notice, rebuild_branches, rebuild_first_run};
 use crate::BUILD;
 use crate::recording::{RUNS_MAX, Recording, cut};
@@ -36,7 +37,7 @@ pub(crate) struct OpenedRuns {
     /// The first run, then its branches. Each is numbered by its place in this list until the recorder adds it.
     pub(crate) runs: Vec<Run>,
     /// The instant to show.
-    at: Instant,
+    pub(super) at: Instant,
     /// The head of the file and the build that wrote it; `None` for a scenario.
     saved: Option<(Head, String)>,
     /// Whether the end of a branch is missing, because the branches have too many events.
@@ -47,6 +48,26 @@ impl OpenedRuns {
     /// Returns the place of the run to show.
     pub(crate) fn shown(&self) -> u32 {
         self.saved.as_ref().map_or(0, |(head, _)| head.shown.0)
+    }
+
+    /// Puts the runs in front from which the first one continues.
+    pub(super) fn after(mut self, earlier: OpenedRuns) -> OpenedRuns {
+        let count = earlier.runs.len() as u32;
+        for run in &mut self.runs {
+            run.id.0 += count;
+            if run.branch.is_some()
+                && let Some((parent, _)) = &mut run.branched_from
+            {
+                parent.0 += count;
+            }
+        }
+        if let Some((head, _)) = &mut self.saved {
+            head.shown.0 += count;
+            head.compared = head.compared.map(|run| RunId(run.0 + count));
+        }
+        self.runs.splice(..0, earlier.runs);
+        self.is_cut |= earlier.is_cut;
+        self
     }
 }
 
@@ -246,9 +267,9 @@ async fn runs_of_episode(base64: &str, room: usize, yielder: &Yielder) -> Result
 async fn runs_of(bytes: Vec<u8>, name: &str, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
     match run_file::read_in_steps(&bytes, yielder).await {
         Ok(opened) => {
-            let mut opened = runs_of_file(&opened, None, room, yielder).await?;
+            let mut opened = runs_of_sections(&opened, room, yielder).await?;
             // Several opened files need different names. A run that a person has named keeps its name.
-            if let Some(run) = opened.runs.first_mut().filter(|run| run.name == LIVE_NAME) {
+            if let Some(run) = opened.runs.iter_mut().find(|run| run.name == LIVE_NAME) {
                 run.name = cut(name.strip_suffix(".ftqr").unwrap_or(name));
             }
             return Ok(opened);

@@ -6,10 +6,11 @@ use raft_core::Instant;
 use story::journal::just_before;
 use story::requests::{Link, Passage};
 use story::what_if::Change;
+use story::{Claim, Sentence};
 use trace::ClientEvent;
 
 use super::exports::LOST_ITS_ROOT;
-use super::saved_runs::{saved_tree, with_ancestors};
+use super::saved_runs::{end_branches, saved_tree, with_ancestors};
 use crate::recording::Recording;
 use crate::run::{Linked, Run};
 use crate::run_file::SavedRun;
@@ -22,8 +23,7 @@ pub(crate) fn link_to_passage(
     what_if: Option<(Change, &Run)>,
 ) -> Result<Link, String> {
     const GONE: &str = "This episode is older than the recorded part of the run.";
-    let until = passage.until;
-    let shown = recording.run_at(recording.runs.get(&passage.run).ok_or(GONE)?, until);
+    let (shown, until) = end_of(recording, recording.runs.get(&passage.run).ok_or(GONE)?, passage);
     let mut runs = with_ancestors(recording, shown)
         .filter(|_| !recording.has_lost_its_root(shown))
         .ok_or(LOST_ITS_ROOT)?;
@@ -44,13 +44,9 @@ pub(crate) fn link_to_passage(
     let mut saved = saved_tree(recording, &runs, (shown.id, until), None, [root_from, root_until]);
     saved.head.look = timeline::Look::default();
     saved.head.notes.retain(|(at, _)| (from..=until).contains(at));
-    for (branch, end) in saved.head.branches.iter_mut().zip(&ends[1..]) {
-        branch.end = *end;
-        branch.acts.retain(|(at, _)| at <= end);
+    end_branches(&mut saved, &ends[1..]);
+    for branch in &mut saved.head.branches {
         branch.notes.retain(|(at, _)| (from..=until).contains(at));
-    }
-    for (marks, branch) in saved.journals.marks.iter_mut().zip(&saved.head.branches) {
-        marks.truncate(branch.acts.len());
     }
     // A guess from the short part of a link could differ from the sender's.
     saved.journals.first = (!saved.is_scenario()).then(|| {
@@ -76,6 +72,20 @@ pub(crate) fn link_to_passage(
         fragment: format!("{key}={text}"),
         from,
     })
+}
+
+/// Returns the run in which a passage ends, and its last instant. One that has nothing to tell after a rollback ends before that.
+fn end_of<'a>(recording: &'a Recording, run: &'a Run, passage: &Passage) -> (&'a Run, Instant) {
+    let mut end = (recording.run_at(run, passage.until), passage.until);
+    for earlier in recording.lineage(run, passage.until).skip(1) {
+        let (_, left) = earlier;
+        let is_earlier = |told: &Sentence| told.at <= left && told.claim != Claim::Recovered;
+        if end.0.branch.is_some() || passage.from > left || !passage.sentences.iter().all(is_earlier) {
+            break;
+        }
+        end = earlier;
+    }
+    end
 }
 
 /// Adds the calls that are open at the first instant of a link, and takes over their results.

@@ -152,6 +152,17 @@ pub(super) fn saved_tree(
     }
 }
 
+/// Drops what the branches have after these instants, one for each.
+pub(super) fn end_branches(saved: &mut SavedRun, ends: &[Instant]) {
+    for (branch, end) in saved.head.branches.iter_mut().zip(ends) {
+        branch.end = *end;
+        branch.acts.retain(|(at, _)| at <= end);
+    }
+    for (marks, branch) in saved.journals.marks.iter_mut().zip(&saved.head.branches) {
+        marks.truncate(branch.acts.len());
+    }
+}
+
 /// Rebuilds the first run of a file. It can continue from another run, `before`.
 pub(super) async fn rebuild_first_run(
     opened: &Opened<'_>,
@@ -161,7 +172,7 @@ pub(super) async fn rebuild_first_run(
     let head = &opened.head;
     let members: Vec<NodeId> = (1..=head.members).map(NodeId).collect();
     let id = RunId(0);
-    let mut run = Run::new(&members, id, cut(&head.name), TAPE_BYTES_MAX);
+    let mut run = Run::new(&members, id, cut(&head.name), TAPE_BYTES_MAX / opened.section_count);
     if let Some((before, at)) = before {
         run.branched_from = Some((before.id, at));
         run.continue_from(before, at);
@@ -184,6 +195,7 @@ pub(super) async fn rebuild_first_run(
             RunFilePart::Journals(journals) => run.journal = journals.first,
             RunFilePart::Ablations(rules) => run.checked_run.tape.ablations.add(rules),
             RunFilePart::Alterations(all) => run.checked_run.tape.ablations.alterations = all,
+            RunFilePart::Earlier(_) => {}
             RunFilePart::ClientEvents(some) => {
                 run.open();
                 for (at, client, event) in some {
@@ -221,7 +233,7 @@ pub(super) async fn rebuild_branches(runs: &mut Vec<Run>, opened: &Opened<'_>, y
         if head.never_guess.get(position) != Some(&true) {
             run.let_nodes_guess();
         }
-        run.limit(BRANCHES_BYTES_MAX / branches.len());
+        run.limit(BRANCHES_BYTES_MAX / opened.section_count / branches.len());
         let mut marks = opened.journals.marks.get(position).into_iter().flatten();
         let acts = saved.acts.iter().map(|(at, act)| (*at, Some(act)));
         for (at, act) in acts.chain([(saved.end, None)]) {

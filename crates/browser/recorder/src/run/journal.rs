@@ -5,7 +5,7 @@ mod guess;
 
 use raft_core::{Duration, Instant};
 use serde::{Deserialize, Serialize};
-use story::journal::{Act, Action, ActionId, Author, Entry, Journal, Record, Setup};
+use story::journal::{Act, Action, ActionId, Author, Entry, Journal, Record, Setup, just_before};
 use trace::{Alteration, SimulatedFault, UserAction};
 
 use self::calls::{Caller, Calls};
@@ -151,12 +151,12 @@ impl Run {
     pub(crate) fn continue_journal(&self, journal: &mut Journal, guessed_from: Option<Instant>, until: Instant) {
         let entries = match (&self.journal, &self.branch, guessed_from) {
             (Some(own), ..) if journal.entries().is_empty() => own.until(until).to_vec(),
-            (Some(own), ..) => own
-                .until(until)
-                .iter()
-                .filter(|(at, _)| *at >= self.left())
-                .cloned()
-                .collect(),
+            (Some(own), ..) => {
+                // In a file, it also has the entries of the earlier run at its first instant.
+                let known = &journal.entries()[journal.until(just_before(self.left())).len()..];
+                let is_new = |entry: &&Entry| entry.0 >= self.left() && !known.contains(entry);
+                own.until(until).iter().filter(is_new).cloned().collect()
+            }
             (None, Some(branch), _) => self.derive_entries(branch, journal),
             (None, None, Some(from)) => self.guess_entries(&Journal::default(), from, until),
             (None, None, None) => Vec::new(),

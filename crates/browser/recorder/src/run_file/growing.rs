@@ -8,7 +8,8 @@ use std::rc::Rc;
 use trace::tape::{NodeSegment, TapeSegment};
 
 use super::frames::FrameWriter;
-use super::{FILE_BYTES_MAX, Head, PART_BYTES_MAX, RUN_BYTES_MAX, RunFileError, RunFilePart, Seen, in_parts, start_of};
+use super::writing::in_parts;
+use super::{FILE_BYTES_MAX, Head, PART_BYTES_MAX, RUN_BYTES_MAX, RunFileError, RunFilePart, Seen, start_of};
 
 /// The compression level. It is low because the nodes need the processor.
 const LEVEL: u8 = 2;

@@ -353,6 +353,7 @@ impl Monkey {
     }
 
     fn add_all_nodes(&mut self) -> Option<()> {
+        self.page.wait_for_recorder();
         if self.page.model.shows_past() {
             return None;
         }

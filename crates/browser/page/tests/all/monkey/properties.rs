@@ -68,8 +68,9 @@ fn screen(page: &mut Page, place: Place) -> String {
 fn screens(page: &mut Page, began: Instant, count: usize) -> Vec<String> {
     let all = page.model.shown_story().episodes();
     let found = all.iter().find(|episode| episode.began == began && is_own(episode));
+    let verdict = &page.model.panel().verdict;
     let begins = Vec::from_iter(all.iter().map(|episode| (episode.began, &episode.heading)));
-    let episode = found.unwrap_or_else(|| panic!("no episode begins at {began}: {begins:?}"));
+    let episode = found.unwrap_or_else(|| panic!("no episode begins at {began}: {begins:?}, {verdict:?}"));
     let (episode, count) = (episode.number, episode.sentences.len().min(count));
     Vec::from_iter((1..=count).map(|told| screen(page, Place { episode, told })))
 }
@@ -254,6 +255,7 @@ impl Monkey {
         let live = screens(&mut self.page, began, count);
         let mut of_file = reader(Command::OpenRun(ToRecorder::OpenFile { name, bytes }));
         assert_same(&live, &screens(&mut of_file, began, count), "the file");
+        assert_eq!(of_file.model.notices(), &[], "the file");
         let text = link.fragment.split_once('=').unwrap().1.to_owned();
         let mut of_link = reader(Command::OpenLink(LinkKind::Episode, text));
         assert_same(&live, &screens(&mut of_link, began, count), "the link");
