@@ -158,6 +158,7 @@ pub(crate) enum Demand {
 
 impl Task {
     /// Reports whether the task accepts an action.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub fn allows(&self, action: &UserAction) -> bool {
         self.allowed.contains(&match action {
             UserAction::Crash(_) => Permission::Crash,
@@ -172,7 +173,7 @@ impl Task {
             UserAction::Admin(AdminRequest::TransferLeadership(_)) => Permission::Transfer,
             UserAction::SetFeatures(_) => Permission::Extensions,
             UserAction::SetPriority(..) => Permission::Priorities,
-            _ => return false,
+            UserAction::SetTiming(_) | UserAction::SetRules(_) | UserAction::Simulate(_) => return false,
         })
     }
 }

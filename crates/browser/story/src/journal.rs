@@ -218,6 +218,7 @@ impl Journal {
     }
 
     /// Returns the last act on each node, link and message by an instant, with its own instant. The oldest comes first.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub fn lasting_acts(&self, at: Instant) -> Vec<(Instant, &Act)> {
         let (mut seen, mut acts) = (Vec::new(), Vec::new());
         for (then, record) in self
@@ -232,7 +233,13 @@ impl Journal {
                     Act::Crash(id) | Act::Start(id) | Act::Wipe(id) | Act::SetPaused(id, _) => Lasting::Node(id),
                     Act::Link { from, to, .. } => Lasting::Link(from, to),
                     Act::Message(message, _, action) if action != MessageAction::Duplicate => Lasting::Message(message),
-                    _ => continue,
+                    Act::Call(_)
+                    | Act::Admin(_)
+                    | Act::FireTimer(_)
+                    | Act::Set(_)
+                    | Act::Recover
+                    | Act::Message(..)
+                    | Act::GiveUp => continue,
                 };
                 if !seen.contains(&subject) {
                     seen.push(subject);

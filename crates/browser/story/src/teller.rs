@@ -254,6 +254,7 @@ impl Teller {
     }
 
     /// Reports whether an action is worth an episode. A script starts a node before it joins, and that belongs to the change.
+    #[deny(clippy::wildcard_enum_match_arm)]
     fn concerns_members(&self, action: &Action) -> bool {
         let is_member = |id| self.cluster.node(id).is_some_and(|node| node.is_member());
         action.acts.iter().any(|act| match *act {
@@ -263,7 +264,7 @@ impl Teller {
             Act::Wipe(id) => is_member(id),
             Act::Link { from, to, cut } => is_member(from) && is_member(to) && cut != self.cluster.is_cut(from, to),
             Act::Message(..) | Act::GiveUp | Act::Set(_) => false,
-            _ => true,
+            Act::SetPaused(..) | Act::Call(_) | Act::Admin(_) | Act::FireTimer(_) | Act::Recover => true,
         })
     }
 

@@ -90,6 +90,7 @@ impl Run {
     }
 
     /// Carries out an act that has its mark already.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub(crate) fn act_with(&mut self, mut mark: Mark, act: &UserAction) {
         let Some(branch) = &mut self.branch else { return };
         let running = |id| branch.world.nodes().find(|node| node.view().id == id);
@@ -99,7 +100,17 @@ impl Run {
             | UserAction::FireTimer(id)
             | UserAction::Simulate(SimulatedFault::Alter(Alteration::CutLog(id, _))) => running(id).is_none(),
             UserAction::SetPaused(id, paused) => running(id).is_none_or(|node| node.is_paused() == paused),
-            _ => false,
+            UserAction::Wipe(_)
+            | UserAction::SetLink { .. }
+            | UserAction::SetTiming(_)
+            | UserAction::AlterMessage { .. }
+            | UserAction::Submit(_)
+            | UserAction::Simulate(_)
+            | UserAction::SetRules(_)
+            | UserAction::Admin(_)
+            | UserAction::SetFeatures(_)
+            | UserAction::SetPriority(..)
+            | UserAction::Recover => false,
         };
         let done = branch.world.act_with_ticket(act, Some(branch.acts.len()));
         debug_assert!(done.is_ok(), "{CHECKED_ON_TAPE}");

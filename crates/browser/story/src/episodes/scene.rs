@@ -178,6 +178,7 @@ impl Telling<'_> {
     }
 
     /// Tells what the actions have done, as far as the cluster confirms it.
+    #[deny(clippy::wildcard_enum_match_arm)]
     fn open(&mut self) {
         let (cluster, gesture) = (self.cluster, &self.scene.gesture);
         let leader = self.scene.leader.map(|(id, _)| id);
@@ -210,7 +211,15 @@ impl Telling<'_> {
             Act::Call(ref operation @ ftqueue::Operation::Read(_)) => Some(Claim::OnlyReads {
                 operation: operation.clone(),
             }),
-            _ => None,
+            Act::Crash(_)
+            | Act::Start(_)
+            | Act::Wipe(_)
+            | Act::SetPaused(..)
+            | Act::Call(_)
+            | Act::Admin(_)
+            | Act::FireTimer(_)
+            | Act::Set(_)
+            | Act::GiveUp => None,
         };
         let began = self.scene.began;
         match (&gesture.first, leader) {

@@ -209,6 +209,7 @@ pub(super) struct Tried {
 
 impl Tried {
     /// Notes a gesture that is about to be carried out. `leader` led before it.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn note(&mut self, gesture: &Gesture, leader: Option<NodeId>, cluster: &Cluster) {
         if let Act::Link { .. } = gesture.first {
             self.called_beside.clear();
@@ -237,7 +238,16 @@ impl Tried {
                 [(_, Standing::Outside), ..] => Step::Remove,
                 _ => Step::Add,
             },
-            _ => return,
+            Act::Crash(_)
+            | Act::Start(_)
+            | Act::SetPaused(..)
+            | Act::Link { .. }
+            | Act::Call(_)
+            | Act::FireTimer(_)
+            | Act::Set(_)
+            | Act::Recover
+            | Act::Message(..)
+            | Act::GiveUp => return,
         };
         self.all |= 1 << step as u32;
         if step == Step::Push {

@@ -138,6 +138,7 @@ impl QueueName {
 
 impl Act {
     /// Returns how a journal has what the page or the simulator carries out, if a story tells such things.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub fn of(action: &UserAction) -> Option<Act> {
         Some(match *action {
             UserAction::Crash(id) | UserAction::Simulate(SimulatedFault::TornWrite(id)) => Act::Crash(id),
@@ -164,7 +165,14 @@ impl Act {
                 | SimulatedFault::Call(_, _, ref operation)
                 | SimulatedFault::CallInTurn(_, _, ref operation),
             ) => Act::Call(operation.clone()),
-            _ => return None,
+            UserAction::SetTiming(_)
+            | UserAction::Recover
+            | UserAction::Simulate(
+                SimulatedFault::SlowDisk(..)
+                | SimulatedFault::LostAnswers(_)
+                | SimulatedFault::Alter(_)
+                | SimulatedFault::Confine(..),
+            ) => return None,
         })
     }
 
@@ -180,10 +188,17 @@ impl Act {
     }
 
     /// Returns the node that it stops, starts, pauses or wakes.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub fn node(&self) -> Option<NodeId> {
         match *self {
             Act::Crash(id) | Act::Start(id) | Act::Wipe(id) | Act::SetPaused(id, _) | Act::FireTimer(id) => Some(id),
-            _ => None,
+            Act::Link { .. }
+            | Act::Call(_)
+            | Act::Admin(_)
+            | Act::Set(_)
+            | Act::Recover
+            | Act::Message(..)
+            | Act::GiveUp => None,
         }
     }
 }

@@ -37,6 +37,7 @@ impl Teller {
     }
 
     /// Changes the cluster as an act changes the nodes.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn carry_out(&mut self, act: &Act) {
         match *act {
             Act::Crash(id) => self.stop(id),
@@ -58,7 +59,7 @@ impl Teller {
                 });
             }
             Act::GiveUp => self.story.calls.cancel_line(self.now),
-            _ => {}
+            Act::Call(_) | Act::Admin(_) | Act::FireTimer(_) | Act::Set(_) | Act::Recover | Act::Message(..) => {}
         }
     }
 
