@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use node::Epoch;
 use node::Node;
 use node::protocol::{NodeEvent, Recovery};
-use raft_core::{HardState, Instant, LogIndex, NodeId};
+use raft_core::{HardState, Instant, LogIndex, NodeId, Term};
 use trace::tape::{BeginError, Durability, Tape, TapeSegment, Turn, TurnKind};
 use trace::{ClientEvent, Membership, RunEvent, RunEventKind};
 
@@ -436,7 +436,9 @@ impl CheckedRun {
                 // A node that is found running again was unobserved for a while, and may have done more than is known.
                 let was_out_of_sight = self.out_of_sight.remove(&id);
                 let is_found_again = was_out_of_sight && recovery.is_none() && self.checker.may_have_gone_on(node);
-                if begins_with_nothing || self.known.contains(&id) && !is_found_again {
+                // An unknown member can have stored a term before the run began, but no entry.
+                let is_new = begins_with_nothing && node.view().term == Term(0);
+                if is_new || self.known.contains(&id) && (begins_with_nothing || !is_found_again) {
                     self.known.insert(id);
                     match durability {
                         Durability::Cut => self.checker.booted_after_cut(turn.at, node)?,
