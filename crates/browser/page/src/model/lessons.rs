@@ -135,20 +135,18 @@ impl Model {
             self.change_live_options(&|options| options.features = next);
         }
         let before = self.lessons.open.take();
-        match &view {
-            Some(view) => {
-                let same = before.filter(|before| before.name == view.name);
-                self.later_effect(LaterEffect::StoreProgress {
-                    name: view.name.clone(),
-                    before: same.map(|before| before.bookmark),
-                    now: view.bookmark.clone(),
-                });
-                // The lesson before may still report its steps.
-                if self.lessons.coming == Some(Coming::Opened(view.name.clone())) {
-                    self.lessons.coming = None;
-                }
+        // A report without a lesson can be about the one before, so the wait for the next one goes on.
+        if let Some(view) = &view {
+            let same = before.filter(|before| before.name == view.name);
+            self.later_effect(LaterEffect::StoreProgress {
+                name: view.name.clone(),
+                before: same.map(|before| before.bookmark),
+                now: view.bookmark.clone(),
+            });
+            // The lesson before may still report its steps.
+            if self.lessons.coming == Some(Coming::Opened(view.name.clone())) {
+                self.lessons.coming = None;
             }
-            None => self.stop_awaiting_recorder(),
         }
         self.lessons.open = view;
         self.touch();

@@ -154,6 +154,7 @@ impl Model {
         self.stop_playing();
         self.show(None);
         self.shared_run = None;
+        self.stop_awaiting_recorder();
         self.handle_learn_report(LearnReport::Lesson(None));
         self.finish_interrupted_rollback();
         self.effect(Effect::CheckForNewBuild);
