@@ -10,6 +10,7 @@ mod page;
 mod playing;
 mod progress;
 mod properties;
+mod rollbacks;
 mod site;
 mod steps;
 mod worker;

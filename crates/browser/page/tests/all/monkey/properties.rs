@@ -76,7 +76,7 @@ fn screens(page: &mut Page, began: Instant, count: usize) -> Vec<String> {
 }
 
 /// Opens a run on another person's page.
-fn reader(open: Command) -> Page {
+pub(super) fn reader(open: Command) -> Page {
     let mut page = Page::calm(0, 1);
     page.send(open);
     page.wait_until("the story of the opened run", |page| {

@@ -1,0 +1,105 @@
+//! After rollbacks, the story has the past of the live run and all its endings, and a file tells the same.
+
+use page::model::Command;
+use page::model::player::PlayerCommand;
+use page_protocol::{ConfirmableAction, ExportKind, LIVE, Request, ToRecorder};
+use raft_core::{Instant, Standing};
+use story::{Claim, Story, Tempo};
+
+use super::page::Page;
+use super::properties::reader;
+use crate::story::endings::missing_endings;
+
+fn confirm(page: &mut Page, action: ConfirmableAction) {
+    let epoch = page.model.home().epoch;
+    page.send(Request::Confirm(action));
+    page.wait_until("the next epoch", |page| page.model.home().epoch != epoch);
+    page.wait(2_000.0);
+}
+
+fn look_at(page: &mut Page, at: Instant) {
+    page.send(PlayerCommand::LookAt(page.model.shown_run(), at));
+    page.wait_for_recorder();
+}
+
+fn lines(story: &Story) -> Vec<String> {
+    let mut lines = Vec::new();
+    for episode in story.episodes() {
+        lines.push(format!("{} {}", episode.began, episode.title));
+        lines.extend(episode.sentences.iter().map(|told| told.claim.to_string()));
+    }
+    lines
+}
+
+fn story_of_file(page: &mut Page) -> Vec<String> {
+    page.send(Request::Export(ExportKind::File));
+    page.wait_until("the file", |page| !page.downloads.is_empty());
+    let (name, bytes) = page.downloads.remove(0);
+    let reader = reader(Command::OpenRun(ToRecorder::OpenFile { name, bytes }));
+    assert_eq!(reader.model.notices(), &[]);
+    lines(reader.model.shown_story())
+}
+
+/// Leaves two pushes and a change unfinished, and returns an instant at which they are.
+fn begin_without_leader(page: &mut Page, item: u64) -> Instant {
+    let leader = page.model.live().leader().unwrap().id;
+    let other = page.dice.node(page.model.live(), |node| node.id != leader).unwrap();
+    let is_voter = page.model.live().configuration().standing(other) == Standing::Voter;
+    let goal = if is_voter { Standing::Learner } else { Standing::Voter };
+    page.send(Command::CrashOrStart(leader));
+    for command in [
+        Command::Enter(vec![item.to_string()]),
+        Command::Enter(vec![(item + 1).to_string()]),
+        Command::SetStanding(other, goal),
+    ] {
+        page.frame(10.0);
+        page.send(command);
+    }
+    let ms = 1 + page.dice.below(50);
+    page.frame(ms as f64);
+    let at = page.model.now();
+    page.wait(2_000.0);
+    at
+}
+
+#[test]
+fn a_rollback_ends_the_open_calls_and_the_file_has_the_whole_story() {
+    for seed in 0..sweep::size(3, 30) {
+        let mut page = Page::calm(seed, 5);
+        page.send(Command::SetTempo(Tempo::Full));
+        page.send(Command::Push);
+        page.wait(1_000.0);
+        for round in 1..=2 {
+            let at = begin_without_leader(&mut page, 100 * round);
+            let before = lines(page.model.live_story());
+            look_at(&mut page, at);
+            let is_in_branch = (seed + round) % 3 == 0;
+            if is_in_branch {
+                page.send(Command::StartAll);
+                page.wait(500.0);
+                look_at(&mut page, Instant(at.0 + 20_000));
+                assert_ne!(page.model.shown_run(), LIVE);
+            }
+            confirm(&mut page, ConfirmableAction::GoLive);
+            let episodes = page.model.live_story().episodes();
+            let later = episodes.iter().filter(|episode| episode.began >= at);
+            let has_start = later.clone().any(|episode| episode.heading.starts_with("You started"));
+            assert_eq!(has_start, is_in_branch, "seed {seed}");
+            let sentences = later.flat_map(|episode| &episode.sentences);
+            let ended = sentences.filter(|told| matches!(told.claim, Claim::Abandoned { .. }));
+            assert_eq!(ended.count(), 2, "seed {seed}: {:#?}", lines(page.model.live_story()));
+            if (seed + round) % 3 == 1 {
+                confirm(&mut page, ConfirmableAction::UndoGoingBack);
+                let restored = lines(page.model.live_story());
+                assert!(restored.starts_with(&before), "seed {seed}: {before:#?} {restored:#?}");
+            }
+            page.send(Command::StartAll);
+            page.wait(2_000.0);
+        }
+        let story = page.model.live_story();
+        assert_eq!(missing_endings(story.episodes(), page.model.live()), [""; 0]);
+        let live = lines(story);
+        let of_file = story_of_file(&mut page);
+        assert!(live == of_file, "seed {seed}: {live:#?} {of_file:#?}");
+    }
+}
