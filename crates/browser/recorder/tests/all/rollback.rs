@@ -712,3 +712,42 @@ fn one_run_too_many_leaves_no_room_for_others() {
     let said = page.frame();
     assert!(notices(&said)[0].contains("more than 32 runs"), "{said:?}");
 }
+
+/// Returns a file whose earlier section claims to end at another instant.
+fn with_other_junction(file: &[u8], old_us: u64, new_us: u64) -> Vec<u8> {
+    const EARLIER: u8 = 7;
+    let [old, new] = [old_us, new_us].map(|us| postcard::to_allocvec(&us).unwrap());
+    let (body, mut changed) = (recorder::body_of(file).unwrap(), Vec::new());
+    let mut rest = &body[..];
+    while let Some((length, after)) = rest.split_first_chunk() {
+        let (frame, after) = after.split_at(u32::from_le_bytes(*length) as usize);
+        let mut frame = frame.to_vec();
+        if frame.first() == Some(&EARLIER) {
+            let position = frame.windows(old.len()).rposition(|some| some == old).unwrap();
+            frame.splice(position..position + old.len(), new.clone());
+        }
+        changed.extend((frame.len() as u32).to_le_bytes().into_iter().chain(frame));
+        rest = after;
+    }
+    assert_eq!(changed == body, old_us == new_us);
+    recorder::with_head(&changed)
+}
+
+#[test]
+fn a_file_has_the_run_before_a_rollback_and_opens_even_if_they_do_not_fit_together() {
+    let mut page = after_six_seconds();
+    let before = page.look(3_000_000);
+    let step = goes_back(&mut page, 4_000_000);
+    goes_on(&mut page, &step.nodes, 2, 4_000_000);
+    page.look(4_200_000);
+    let file = page.make(ExportKind::File);
+    for us in [4_000_000, 0, 1, 4_100_000, 1 << 40, u64::MAX - 1, u64::MAX] {
+        let mut other = Page::new(3, 0);
+        other.wants(Request::SendStories(true));
+        other.open("run.ftqr", with_other_junction(&file, 4_000_000, us));
+        other.frame();
+        let shown = other.look(3_000_000);
+        assert!(us != 4_000_000 || shown.hash == before.hash);
+        other.make(ExportKind::File);
+    }
+}
