@@ -391,15 +391,15 @@ fn at_the_limit_of_bytes_the_saved_runs_stay_and_the_page_says_that_new_ones_are
 #[test]
 fn an_early_and_a_late_branch_are_saved_although_the_time_between_them_does_not_fit() {
     let run = seeded_run(3, 1, 400, &[]).concat();
-    let with_limit = |bytes_max: usize| {
+    let with_limit = |bytes_max: usize, seconds: &[u64]| {
         let mut browser = Browser::new();
         browser.page = Page::new(3, 40);
         browser.page.post(run.clone());
         browser.page.files.limit_saved_runs(bytes_max);
         browser.page.recording.set_directory(Some(HOME.to_owned()));
         browser.page.restore_earlier_runs(Vec::new());
-        for us in [1_000_000, 37_000_000] {
-            browser.page.look_in(LIVE.0, us);
+        for second in seconds {
+            browser.page.look_in(LIVE.0, second * 1_000_000);
             let branch = browser.page.act(UserAction::Crash(NodeId(2))).run;
             browser.rename(branch);
             browser.save();
@@ -407,8 +407,19 @@ fn an_early_and_a_late_branch_are_saved_although_the_time_between_them_does_not_
         }
         browser
     };
-    let whole = with_limit(usize::MAX).files.iter().map(Vec::len).max().unwrap();
-    with_limit(whole * 3 / 4).assert_reload_keeps_all();
+    // In the second list, two files have the instant of the second branch.
+    for seconds in [&[1, 37][..], &[1, 30, 25, 37]] {
+        let whole = with_limit(usize::MAX, seconds)
+            .files
+            .iter()
+            .map(Vec::len)
+            .max()
+            .unwrap();
+        let mut browser = with_limit(whole * 3 / 4, seconds);
+        browser.assert_reload_keeps_all();
+        let branches = browser.runs().into_iter().filter(|run| run.name.starts_with("text"));
+        assert_eq!(branches.count(), seconds.len());
+    }
 }
 
 #[test]

@@ -28,6 +28,12 @@ pub(super) struct TreeFile {
 }
 
 impl TreeFile {
+    /// Reports whether it has a branch or a note of a tree that a new part of this tree lacks.
+    fn stays_beside(&self, part: &Tree, whole: &Tree) -> bool {
+        let mut saved = self.tree.used.intersection(&whole.used);
+        saved.any(|at| !part.used.contains(at))
+    }
+
     /// Returns the number that a run has in the file.
     pub(super) fn number_of(&self, id: RunId) -> Option<RunId> {
         let position = self.tree.runs.iter().position(|run| run.id == id)?;
@@ -63,7 +69,7 @@ impl Packing {
             let last = tree.ends[1].min(recording.end_of(root));
             let mut starts = Vec::from(ENDS_US.map(|us| Instant(last.0.saturating_sub(us)).max(tree.ends[0])));
             starts.dedup();
-            attempts.extend(starts.into_iter().map(|from| attempt(recording, root, tree, from)));
+            attempts.extend(starts.into_iter().map(|from| attempt(recording, tree, from, &previous)));
         }
         Packing {
             tree: tree.clone(),
@@ -77,10 +83,7 @@ impl Packing {
     async fn into_files(self, room: usize, yielder: &Yielder) -> Vec<TreeFile> {
         for (part, saved) in self.attempts {
             let mut files = self.previous.clone();
-            files.retain(|file| {
-                let mut saved = file.tree.used.intersection(&self.tree.used);
-                saved.any(|at| !part.used.contains(at))
-            });
+            files.retain(|file| file.stays_beside(&part, &self.tree));
             if !files.is_empty() && part.used.is_empty() {
                 continue;
             }
@@ -100,7 +103,8 @@ impl Packing {
 }
 
 /// Returns the part of a tree from an instant of its root on, and the data for its file.
-fn attempt(recording: &Recording, root: &Run, tree: &Tree, from: Instant) -> (Tree, SavedRun) {
+fn attempt(recording: &Recording, tree: &Tree, from: Instant, previous: &[TreeFile]) -> (Tree, SavedRun) {
+    let root = &recording.runs[&tree.root];
     // A branch cannot be rebuilt without its start. It is left out, with everything that continues from it.
     let first = from.max(root.checked_run.tape.kept_from());
     let mut runs = vec![root];
@@ -114,6 +118,17 @@ fn attempt(recording: &Recording, root: &Run, tree: &Tree, from: Instant) -> (Tr
     }
     let mut part = tree.clone();
     part.used.retain(|at| *at >= first);
+    // A reload would restore a branch twice if two files had it.
+    let staying = previous.iter().filter(|file| file.stays_beside(&part, tree));
+    let mut unchanged = Vec::from_iter(staying.flat_map(|file| &file.tree.runs[1..]));
+    unchanged.retain(|saved| tree.runs.contains(saved));
+    for position in (1..runs.len()).rev() {
+        let id = runs[position].id;
+        let is_child = |run: &&Run| run.branched_from.is_some_and(|(parent, _)| parent == id);
+        if unchanged.iter().any(|saved| saved.id == id) && !runs.iter().any(is_child) {
+            runs.remove(position);
+        }
+    }
     part.runs.retain(|saved| runs.iter().any(|run| run.id == saved.id));
     let until = tree.ends[1];
     let shown = (root.id, until.min(recording.end_of(root)));
