@@ -25,7 +25,7 @@ use raft_core::{
 };
 
 use super::flights::{Flight, Flights};
-use super::journal::{Act, Author, Journal};
+use super::journal::{Author, Journal, ToldAct};
 use super::quorum::{Tally, Threshold};
 
 /// How long the disks must be too slow for the timers before the page reports it. A single slow flush is no reason.
@@ -186,7 +186,7 @@ impl Cluster {
             .actions(at)
             .filter(|(_, action)| action.author != Author::Lesson);
         for act in by_person.flat_map(|(_, action)| &action.acts) {
-            if let Act::Message(id, to, MessageAction::Hold) = *act
+            if let ToldAct::Message(id, to, MessageAction::Hold) = *act
                 && let Some(held) = self.node(to).and_then(|node| {
                     node.arriving
                         .iter()

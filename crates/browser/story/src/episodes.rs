@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
 use super::diagnosis::{has_unseen, shortage, steady_leader};
-use super::journal::{Act, Action, Author, QueueName, just_before};
+use super::journal::{Author, JournalAction, QueueName, ToldAct, just_before};
 use calls::Calls;
 pub use claim::{Caller, Claim, Detour, Objection};
 use gesture::Gesture;
@@ -208,7 +208,7 @@ impl Story {
     }
 
     /// Begins the episode of an action that is not carried out yet.
-    pub(crate) fn begin(&mut self, at: Instant, action: &Action, cluster: &Cluster) {
+    pub(crate) fn begin(&mut self, at: Instant, action: &JournalAction, cluster: &Cluster) {
         self.close_before(at, cluster);
         self.news.forget_entries();
         let mut scene = Scene::new(at, action.id, Gesture::of(&action.acts, cluster), cluster);
@@ -217,13 +217,14 @@ impl Story {
         (episode.author, episode.routine) = (Some(action.author), routine);
         keep_last_episodes(&mut self.episodes, EPISODES_MAX);
         self.calls.add(action);
-        if let Act::Admin(request) = &scene.gesture.first
+        if let ToldAct::Admin(request) = &scene.gesture.first
             && let Some(earlier) = self.request.replace(Request::new(request.clone(), cluster))
         {
             self.waits.add_request(earlier);
         }
         if action.author == Author::Person {
-            scene.explains_majority = matches!(scene.gesture.first, Act::Crash(_)) && !self.tried.has_lost_majority();
+            scene.explains_majority =
+                matches!(scene.gesture.first, ToldAct::Crash(_)) && !self.tried.has_lost_majority();
             self.tried.note(&scene.gesture, scene.leader.map(|(id, _)| id), cluster);
             let beside = action.call().and(action.beside);
             self.tried.called_beside.retain(|node| Some(*node) != beside);

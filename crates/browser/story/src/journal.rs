@@ -14,7 +14,7 @@ use raft_core::{Features, Instant, MEMBERS_MAX, NodeId, Rules, Timing};
 use serde::{Deserialize, Serialize};
 use trace::ClientEvent;
 
-pub use action::{Act, Action, ActionId, Author, QueueName, Setting};
+pub use action::{ActionId, Author, JournalAction, QueueName, Setting, ToldAct};
 pub use load::{LoadSum, RecentCalls};
 
 /// The most entries of a journal: some thousand clicks. Beyond this, it keeps of its older half only what still matters.
@@ -38,7 +38,7 @@ pub fn just_before(at: Instant) -> Instant {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Record {
     /// An action.
-    Action(Action),
+    Action(JournalAction),
     /// The turn of a call has come: the client with this number takes it, with the true id of its queue.
     Begun(ActionId, u16, Operation),
     /// That client sends the call, or has its result.
@@ -81,7 +81,7 @@ pub struct Setup {
 #[derive(Clone, Debug, PartialEq)]
 pub struct OpenCall<'a> {
     /// Its action.
-    pub action: &'a Action,
+    pub action: &'a JournalAction,
     /// Its operation.
     pub operation: &'a Operation,
     /// The client that works on it. `None` while it waits in line.
@@ -145,7 +145,7 @@ impl Journal {
     }
 
     /// Returns the actions up to an instant.
-    pub fn actions(&self, until: Instant) -> impl DoubleEndedIterator<Item = (Instant, &Action)> {
+    pub fn actions(&self, until: Instant) -> impl DoubleEndedIterator<Item = (Instant, &JournalAction)> {
         self.until(until).iter().filter_map(|(at, record)| match record {
             Record::Action(action) => Some((*at, action)),
             _ => None,
@@ -191,7 +191,7 @@ impl Journal {
         for (position, (_, record)) in entries.iter().enumerate() {
             match record {
                 _ if record.ends_history() => open.clear(),
-                Record::Action(action) if action.acts == [Act::GiveUp] => open.retain(|call| call.client.is_some()),
+                Record::Action(action) if action.acts == [ToldAct::GiveUp] => open.retain(|call| call.client.is_some()),
                 Record::Action(action) => open.extend(action.call().map(|operation| OpenCall {
                     action,
                     operation,
@@ -219,7 +219,7 @@ impl Journal {
 
     /// Returns the last act on each node, link and message by an instant, with its own instant. The oldest comes first.
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub fn lasting_acts(&self, at: Instant) -> Vec<(Instant, &Act)> {
+    pub fn lasting_acts(&self, at: Instant) -> Vec<(Instant, &ToldAct)> {
         let (mut seen, mut acts) = (Vec::new(), Vec::new());
         for (then, record) in self
             .until(at)
@@ -230,16 +230,20 @@ impl Journal {
             let Record::Action(action) = record else { continue };
             for act in action.acts.iter().rev() {
                 let subject = match *act {
-                    Act::Crash(id) | Act::Start(id) | Act::Wipe(id) | Act::SetPaused(id, _) => Lasting::Node(id),
-                    Act::Link { from, to, .. } => Lasting::Link(from, to),
-                    Act::Message(message, _, action) if action != MessageAction::Duplicate => Lasting::Message(message),
-                    Act::Call(_)
-                    | Act::Admin(_)
-                    | Act::FireTimer(_)
-                    | Act::Set(_)
-                    | Act::Recover
-                    | Act::Message(..)
-                    | Act::GiveUp => continue,
+                    ToldAct::Crash(id) | ToldAct::Start(id) | ToldAct::Wipe(id) | ToldAct::SetPaused(id, _) => {
+                        Lasting::Node(id)
+                    }
+                    ToldAct::Link { from, to, .. } => Lasting::Link(from, to),
+                    ToldAct::Message(message, _, action) if action != MessageAction::Duplicate => {
+                        Lasting::Message(message)
+                    }
+                    ToldAct::Call(_)
+                    | ToldAct::Admin(_)
+                    | ToldAct::FireTimer(_)
+                    | ToldAct::Set(_)
+                    | ToldAct::Recover
+                    | ToldAct::Message(..)
+                    | ToldAct::GiveUp => continue,
                 };
                 if !seen.contains(&subject) {
                     seen.push(subject);
@@ -256,10 +260,10 @@ impl Journal {
         let mut part = Journal::default();
         let mut put = |at: Instant, record: Record| part.entries.insert(part.until(at).len(), (at, record));
         for acts in self.lasting_acts(after).chunk_by(|one, next| one.0 == next.0) {
-            let (at, acts) = (acts[0].0, acts.iter().map(|(_, act)| Act::clone(act)).collect());
+            let (at, acts) = (acts[0].0, acts.iter().map(|(_, act)| ToldAct::clone(act)).collect());
             put(
                 at,
-                Record::Action(Action {
+                Record::Action(JournalAction {
                     id: ActionId(0),
                     author: Author::Page,
                     beside: None,
@@ -285,8 +289,8 @@ impl Journal {
     /// Reports whether a page can have written it. A file can come from anybody.
     pub fn is_sound(&self) -> bool {
         let is_node = |id: NodeId| (1..=MEMBERS_MAX).contains(&usize::from(id.0));
-        let is_sound_act = |act: &Act| match *act {
-            Act::Link { from, to, .. } => is_node(from) && is_node(to),
+        let is_sound_act = |act: &ToldAct| match *act {
+            ToldAct::Link { from, to, .. } => is_node(from) && is_node(to),
             _ => act.node().is_none_or(is_node),
         };
         let is_sound = |(_, record): &Entry| match record {
@@ -328,7 +332,7 @@ impl Record {
     /// Reports whether all nodes start anew after it, and all calls have ended.
     pub(crate) fn ends_history(&self) -> bool {
         match self {
-            Record::Action(action) => action.acts == [Act::Recover],
+            Record::Action(action) => action.acts == [ToldAct::Recover],
             other => *other == Record::Rollback,
         }
     }

@@ -32,6 +32,6 @@ pub mod write_words;
 
 pub use diagnosis::Shortage;
 pub use episodes::*;
-pub use journal::{Act, Setting};
+pub use journal::{Setting, ToldAct};
 pub use teller::{NodeNews, Teller};
 pub use told_run::{RunStory, ToldRun};

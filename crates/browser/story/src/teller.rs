@@ -15,7 +15,7 @@ use trace::ClientEvent;
 use crate::client_talks::Exchange;
 use crate::cluster::Cluster;
 use crate::episodes::{Claim, Episode, Recall, Story};
-use crate::journal::{Act, Action, Author, Entry, Journal, Record, Setup};
+use crate::journal::{Author, Entry, Journal, JournalAction, Record, Setup, ToldAct};
 use crate::lanes::Lanes;
 
 /// While the story waits for something, it is also updated at each multiple of this time, in microseconds.
@@ -70,7 +70,7 @@ impl Teller {
                 Record::Action(action) if action.call().is_some() => self.story.calls.add(action),
                 Record::Action(action) => {
                     for act in &action.acts {
-                        if !matches!(act, Act::Start(id) if self.is_up(*id)) {
+                        if !matches!(act, ToldAct::Start(id) if self.is_up(*id)) {
                             self.carry_out(act);
                         }
                     }
@@ -255,16 +255,20 @@ impl Teller {
 
     /// Reports whether an action is worth an episode. A script starts a node before it joins, and that belongs to the change.
     #[deny(clippy::wildcard_enum_match_arm)]
-    fn concerns_members(&self, action: &Action) -> bool {
+    fn concerns_members(&self, action: &JournalAction) -> bool {
         let is_member = |id| self.cluster.node(id).is_some_and(|node| node.is_member());
         action.acts.iter().any(|act| match *act {
-            Act::Start(id) => is_member(id),
+            ToldAct::Start(id) => is_member(id),
             _ if action.author == Author::Person => true,
-            Act::Crash(id) => is_member(id) && self.cluster.node(id).is_some_and(|node| node.runs()),
-            Act::Wipe(id) => is_member(id),
-            Act::Link { from, to, cut } => is_member(from) && is_member(to) && cut != self.cluster.is_cut(from, to),
-            Act::Message(..) | Act::GiveUp | Act::Set(_) => false,
-            Act::SetPaused(..) | Act::Call(_) | Act::Admin(_) | Act::FireTimer(_) | Act::Recover => true,
+            ToldAct::Crash(id) => is_member(id) && self.cluster.node(id).is_some_and(|node| node.runs()),
+            ToldAct::Wipe(id) => is_member(id),
+            ToldAct::Link { from, to, cut } => is_member(from) && is_member(to) && cut != self.cluster.is_cut(from, to),
+            ToldAct::Message(..) | ToldAct::GiveUp | ToldAct::Set(_) => false,
+            ToldAct::SetPaused(..)
+            | ToldAct::Call(_)
+            | ToldAct::Admin(_)
+            | ToldAct::FireTimer(_)
+            | ToldAct::Recover => true,
         })
     }
 
@@ -279,7 +283,7 @@ impl Teller {
 
 /// Reports whether the page ends a Worker by itself, as it does for a rollback.
 fn is_crash_by_page(record: &Record) -> bool {
-    matches!(record, Record::Action(action) if action.author == Author::Page && matches!(action.acts[0], Act::Crash(_)))
+    matches!(record, Record::Action(action) if action.author == Author::Page && matches!(action.acts[0], ToldAct::Crash(_)))
 }
 
 fn begins_episode(record: &Record) -> bool {

@@ -5,7 +5,7 @@ use page_protocol::{ConfirmableAction, Request, ToRecorder};
 use raft_core::{Feature, NodeId, Standing};
 use story::cluster::Node;
 use story::diagnosis::best_log;
-use story::journal::{Act, Author};
+use story::journal::{Author, ToldAct};
 use story::{Suggestion, as_in_paper, tying_nodes};
 use trace::UserAction;
 
@@ -28,12 +28,12 @@ impl Model {
     }
 
     fn act_on_live_cluster(&mut self, action: UserAction) {
-        let told = Act::of(&action);
+        let told = ToldAct::of(&action);
         // Each act goes into the journal before it is carried out.
         let tell = |model: &mut Model| {
             if let Some(act) = told {
                 // As with the other settings, a lesson does not tell these.
-                let is_untold = matches!(act, Act::Set(_)) && model.shows_lesson();
+                let is_untold = matches!(act, ToldAct::Set(_)) && model.shows_lesson();
                 model.note_act(if is_untold { Author::Page } else { Author::Person }, act);
             }
         };

@@ -5,7 +5,7 @@ use node::client::Failure;
 use node::command_line;
 use node::protocol::ToNode;
 use raft_core::Instant;
-use story::journal::{Act, Action, ActionId, Author, QueueName};
+use story::journal::{ActionId, Author, JournalAction, QueueName, ToldAct};
 use trace::{SimulatedFault, UserAction};
 
 use super::Model;
@@ -42,10 +42,10 @@ impl Model {
             Caller::Script => (Author::Script, None),
         };
         let is_on_a_side = author == Author::Person && self.can_take_sides();
-        let action = Action {
+        let action = JournalAction {
             beside: is_on_a_side.then(|| self.your_node()),
             label,
-            ..Action::new(ActionId(0), author, Act::Call(operation.clone()))
+            ..JournalAction::new(ActionId(0), author, ToldAct::Call(operation.clone()))
         };
         if self.shows_past() {
             let note = self.call_in_branch(&action, operation);
@@ -67,7 +67,7 @@ impl Model {
     }
 
     /// Sends a call to the shown run, and returns what the console says about that.
-    fn call_in_branch(&mut self, action: &Action, operation: Operation) -> &'static str {
+    fn call_in_branch(&mut self, action: &JournalAction, operation: Operation) -> &'static str {
         // The next click can come before the story of the branch.
         if let Some(name) = action.queue() {
             self.choose_queue(name);
@@ -189,7 +189,7 @@ impl Model {
     /// Gives up all operations without an answer. Those that were sent may have been applied, or may still be.
     pub(super) fn give_up_calls(&mut self) {
         if self.clients.has_told_call() {
-            self.note_act(Author::Person, Act::GiveUp);
+            self.note_act(Author::Person, ToldAct::GiveUp);
         }
         let cancelled = self.clients.cancel(self.now, self.wall_ms);
         let events = self.clients.take_events();

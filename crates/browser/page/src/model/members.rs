@@ -5,7 +5,7 @@ use node::protocol::{self, AdminRequest, RequestId, ToNode, WORKERS_MAX};
 use page_protocol::ToRecorder;
 use raft_core::{Change, EmptyDisk, NodeId, Standing};
 use story::cluster::Node;
-use story::journal::{Act, Author};
+use story::journal::{Author, ToldAct};
 use story::members::{free_number, goals, is_fulfilled, is_safely_out, progress, withdrawal};
 use trace::UserAction;
 
@@ -275,7 +275,7 @@ impl Model {
         self.set_node_count(id.0.into());
         self.live.set(id, |node| node.empty_disk = empty_disk);
         for (from, to) in cut {
-            self.note_act(Author::Page, Act::Link { from, to, cut: true });
+            self.note_act(Author::Page, ToldAct::Link { from, to, cut: true });
             self.set_cut(from, to, true);
         }
     }
@@ -306,7 +306,7 @@ impl Model {
             } else if !was_retired && !self.changes.names(id) && is_safely_out(&self.live, node) {
                 self.changes.retired.push(id);
                 if self.end_worker(id) {
-                    self.note_act(Author::Page, Act::Crash(id));
+                    self.note_act(Author::Page, ToldAct::Crash(id));
                     self.mark_stopped(id, None);
                 }
                 self.mark_fault(Fault::Crash(id), None);

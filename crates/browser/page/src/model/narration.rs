@@ -4,7 +4,7 @@ use node::client::OperationResult;
 use node::codec;
 use page_protocol::ToRecorder;
 use raft_core::Instant;
-use story::journal::{Act, Action, ActionId, Author, LoadSum, Record, Setup};
+use story::journal::{ActionId, Author, JournalAction, LoadSum, Record, Setup, ToldAct};
 use story::{Story, keeps_log};
 
 use super::Model;
@@ -52,7 +52,7 @@ impl Model {
     }
 
     /// Notes an act on the live cluster, before it is carried out.
-    pub(super) fn note_act(&mut self, author: Author, act: Act) {
+    pub(super) fn note_act(&mut self, author: Author, act: ToldAct) {
         self.note(StoryInput::Act(author, act));
     }
 
@@ -64,7 +64,7 @@ impl Model {
 
     pub(super) fn write_input(&mut self, now: Instant, input: StoryInput) {
         if let StoryInput::Act(author, act) = input {
-            self.note_action(Action::new(ActionId(0), author, act));
+            self.note_action(JournalAction::new(ActionId(0), author, act));
         } else {
             self.narration.live.take(now, input);
             self.send_journal();
@@ -72,7 +72,7 @@ impl Model {
     }
 
     /// Notes an action, and returns its number. That of a person begins slow motion.
-    pub(super) fn note_action(&mut self, action: Action) -> ActionId {
+    pub(super) fn note_action(&mut self, action: JournalAction) -> ActionId {
         let is_click = action.author == Author::Person && !self.narration.live.joins(action.author, &action.acts[0]);
         if is_click {
             self.end_instant();

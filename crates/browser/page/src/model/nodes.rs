@@ -3,7 +3,7 @@
 use node::protocol::{Remedy, Storage, ToNode};
 use page_protocol::ToRecorder;
 use raft_core::{EmptyDisk, NodeId};
-use story::journal::{Act, Author};
+use story::journal::{Author, ToldAct};
 
 use super::Model;
 use super::effect::{Effect, LaterEffect};
@@ -23,7 +23,7 @@ impl Model {
     pub(super) fn start_node(&mut self, id: NodeId, author: Author) -> Result<(), String> {
         self.check_no_rollback()?;
         let boot = self.start_worker(id)?;
-        self.note_act(author, Act::Start(id));
+        self.note_act(author, ToldAct::Start(id));
         self.live.starting(id, boot);
         self.touch();
         Ok(())
@@ -41,7 +41,7 @@ impl Model {
         if !self.end_worker(id) {
             return Err(format!("{id} is not running; restart it first"));
         }
-        self.note_act(author, Act::Crash(id));
+        self.note_act(author, ToldAct::Crash(id));
         self.mark_crashed(id, None);
         Ok(())
     }
@@ -51,7 +51,7 @@ impl Model {
         if !self.end_worker(id) {
             return;
         }
-        self.note_act(Author::Script, Act::Crash(id));
+        self.note_act(Author::Script, ToldAct::Crash(id));
         let advice = match remedy {
             Remedy::Restart if why.is_empty() => {
                 "The server of this page may have stopped. Start ftq again, or check the connection. Then press the node."

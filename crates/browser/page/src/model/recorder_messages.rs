@@ -2,7 +2,7 @@
 
 use node::protocol::ToNode;
 use page_protocol::{FromRecorder, LearnReport};
-use story::journal::{Act, Author};
+use story::journal::{Author, ToldAct};
 
 use super::Model;
 use super::effect::{Effect, LaterEffect, Ticket};
@@ -59,7 +59,7 @@ impl Model {
             }
             FromRecorder::Tell(node, message) => {
                 if let ToNode::AlterMessage { message, action } = message {
-                    self.note_act(Author::Person, Act::Message(message, node, action));
+                    self.note_act(Author::Person, ToldAct::Message(message, node, action));
                 }
                 self.send_to_node(node, message);
             }

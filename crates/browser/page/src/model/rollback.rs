@@ -10,7 +10,7 @@ use node::Epoch;
 use node::protocol::{Resume, ToNode};
 use page_protocol::{Request, Resumed, ToRecorder};
 use raft_core::{Instant, NodeId};
-use story::journal::{Act, Author};
+use story::journal::{Author, ToldAct};
 use story::recovery::has_nothing_to_decide;
 
 use super::Model;
@@ -125,7 +125,7 @@ impl Model {
             self.rollback.awaited.push(id);
             self.start_node_unasked(id);
             if node.paused {
-                self.note_act(Author::Page, Act::SetPaused(id, true));
+                self.note_act(Author::Page, ToldAct::SetPaused(id, true));
                 self.send_to_node(id, ToNode::SetPaused(true));
                 self.live.set(id, |node| node.paused = true);
             }
@@ -145,7 +145,7 @@ impl Model {
         for to in self.members() {
             let cut = node.cut.contains(&to);
             if cut || self.live.is_cut(from, to) {
-                self.note_act(Author::Page, Act::Link { from, to, cut });
+                self.note_act(Author::Page, ToldAct::Link { from, to, cut });
             }
             self.tell_link_ends(from, to, cut);
         }

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use node::protocol::{AdminRequest, RequestId, ToNode};
 use raft_core::NodeId;
 use story::cluster::Node;
-use story::journal::{Act, Author};
+use story::journal::{Author, ToldAct};
 
 use super::Model;
 use super::alarms::Alarm;
@@ -89,7 +89,7 @@ impl Model {
 
     fn administer_for_script(&mut self, ticket: Ticket, request: AdminRequest) -> Result<(), String> {
         self.check_no_rollback()?;
-        self.note_act(Author::Script, Act::Admin(request.clone()));
+        self.note_act(Author::Script, ToldAct::Admin(request.clone()));
         self.administer(request, Some(ticket))
     }
 

@@ -3,7 +3,7 @@
 use node::protocol::ToNode;
 use raft_core::Options;
 use story::Tempo;
-use story::journal::{Act, Author};
+use story::journal::{Author, ToldAct};
 
 use super::Model;
 use super::effect::LaterEffect;
@@ -63,7 +63,7 @@ impl Model {
         for setting in self.settings.as_told() {
             if !before.contains(&setting) && !self.shows_lesson() {
                 self.leave_replay();
-                self.note_act(Author::Person, Act::Set(setting));
+                self.note_act(Author::Person, ToldAct::Set(setting));
             }
         }
     }

@@ -9,7 +9,7 @@ use page::state::stage::log_table::Detail;
 use page_protocol::{LIVE, LearnRequest, Request, ToRecorder};
 use raft_core::{Instant, NodeId, Role, Term};
 use sim::Scenario;
-use story::journal::{Act, Action, ActionId, Author, Record};
+use story::journal::{ActionId, Author, JournalAction, Record, ToldAct};
 use story::requests::{EpisodeRequest as Ask, Link, Offer, Pair, Passage, Still};
 use story::what_if::{Change, Ending, Hindrance, Kind};
 use story::{Episode, ToldRun};
@@ -445,7 +445,7 @@ fn a_what_if_of_a_link_continues_a_push_from_before_the_link() {
     tab.push(Instant(passage.from.0 - 100), 7, ONE, Some(0));
     tab.write(
         passage.from,
-        Record::Action(Action::new(ActionId(1), Author::Person, Act::Crash(ONE))),
+        Record::Action(JournalAction::new(ActionId(1), Author::Person, ToldAct::Crash(ONE))),
     );
     let mut reader = reader(&link(&mut tab, &passage, None));
     let theirs = passages(&story(&mut reader)).remove(0);

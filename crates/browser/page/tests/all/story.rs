@@ -26,7 +26,7 @@ use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
 use story::cluster::{Cluster, Node};
 use story::members::longest_timeout;
 use story::recovery::reported_loss;
-use story::{Act, Claim, Episode, Headline, SENTENCES_MAX, Sentence, Suggestion, headline};
+use story::{Claim, Episode, Headline, SENTENCES_MAX, Sentence, Suggestion, ToldAct, headline};
 use translation::{Catalogue, Translator};
 
 use golden::{calm, follow};
@@ -84,24 +84,24 @@ impl Dice {
     }
 
     /// Returns the actions of a gesture that the page offers.
-    fn gesture(&mut self, cluster: &Cluster) -> Option<Vec<Act>> {
+    fn gesture(&mut self, cluster: &Cluster) -> Option<Vec<ToldAct>> {
         let leader = cluster.leader().map(|leader| leader.id).filter(|_| self.below(2) == 0);
         let runs = leader.or(self.node(cluster, Node::is_up));
         let (qid, item) = (QueueId(1), self.below(1_000) as i64);
-        let change = |id, goal| Act::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
+        let change = |id, goal| ToldAct::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
         let action = match self.below(32) {
-            0..=6 => Act::Call(Operation::Write(Write::Push { qid, item })),
-            7 => Act::Call(Operation::Write(Write::Pop { qid })),
-            8 => Act::Call(Operation::Write(Write::CreateQueue { label: Label(item) })),
-            9 | 10 => Act::Call(Operation::Read(self.pick(&[Read::Top { qid }, Read::Qsize { qid }])?)),
-            11..=13 => Act::Crash(runs?),
-            14..=16 => Act::Start(self.node(cluster, |node| !node.runs())?),
+            0..=6 => ToldAct::Call(Operation::Write(Write::Push { qid, item })),
+            7 => ToldAct::Call(Operation::Write(Write::Pop { qid })),
+            8 => ToldAct::Call(Operation::Write(Write::CreateQueue { label: Label(item) })),
+            9 | 10 => ToldAct::Call(Operation::Read(self.pick(&[Read::Top { qid }, Read::Qsize { qid }])?)),
+            11..=13 => ToldAct::Crash(runs?),
+            14..=16 => ToldAct::Start(self.node(cluster, |node| !node.runs())?),
             17..=19 => return Some(start_all(cluster)),
-            20 => Act::Wipe(runs?),
-            21 => Act::SetPaused(runs?, true),
-            22 | 23 => Act::SetPaused(self.node(cluster, |node| node.paused)?, false),
+            20 => ToldAct::Wipe(runs?),
+            21 => ToldAct::SetPaused(runs?, true),
+            22 | 23 => ToldAct::SetPaused(self.node(cluster, |node| node.paused)?, false),
             24 => return Some(isolation(cluster, runs?)),
-            25 => Act::Link {
+            25 => ToldAct::Link {
                 from: runs?,
                 to: self.node(cluster, |node| Some(node.id) != runs)?,
                 cut: true,
@@ -109,14 +109,14 @@ impl Dice {
             26 | 27 => return Some(repair(cluster)),
             28 if item % 2 == 0 => {
                 let flight = cluster.flights.between(Instant(0), Instant::NEVER).last()?;
-                Act::Message(
+                ToldAct::Message(
                     flight.id,
                     flight.to,
                     self.pick(&[MessageAction::Drop, MessageAction::Hold, MessageAction::Duplicate])?,
                 )
             }
-            28 => Act::FireTimer(runs?),
-            29 => Act::Admin(AdminRequest::TransferLeadership(self.node(cluster, |_| true))),
+            28 => ToldAct::FireTimer(runs?),
+            29 => ToldAct::Admin(AdminRequest::TransferLeadership(self.node(cluster, |_| true))),
             30 => change(
                 runs?,
                 self.pick(&[Standing::Outside, Standing::Outside, Standing::Learner])?,
@@ -165,7 +165,7 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         },
     );
     stage.run(Duration::from_millis(dice.below(900)));
-    stage.act([Act::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
+    stage.act([ToldAct::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
 
     let timeout = scenario.settings.timing.election_max;
     for _ in 0..200 {
@@ -186,7 +186,7 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
             stage.texts.extend([suggestion.label(), suggestion.question()]);
         }
         if awaits_recovery(&stage) && dice.below(2) == 0 {
-            stage.act([Act::Recover]);
+            stage.act([ToldAct::Recover]);
             continue;
         }
         let actions = (0..8).find_map(|_| dice.gesture(&stage.cluster).filter(|actions| !actions.is_empty()));
@@ -224,7 +224,7 @@ fn awaits_recovery(stage: &Stage) -> bool {
 
 /// Cuts a node off from a mended cluster, and brings it back. Random actions hardly ever do just that.
 fn bring_back_a_node(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
-    let settle = |stage: &mut Stage, actions: Vec<Act>| {
+    let settle = |stage: &mut Stage, actions: Vec<ToldAct>| {
         stage.act(actions);
         await_ending(stage, timeout);
     };
@@ -255,7 +255,7 @@ fn call_at_a_cut(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
     for item in 1_000..1_003 {
         let leader = stage.cluster.leader().map(|leader| leader.id);
         stage.beside = leader.filter(|_| item == 1_000).or(dice.node(&stage.cluster, |_| true));
-        stage.act([Act::Call(Operation::Write(Write::Push { qid: QueueId(1), item }))]);
+        stage.act([ToldAct::Call(Operation::Write(Write::Push { qid: QueueId(1), item }))]);
         if dice.below(3) > 0 {
             await_ending(stage, timeout);
         }
@@ -408,7 +408,7 @@ fn a_timer_that_pre_vote_defeats_leads_to_the_papers_raft_and_to_a_split_vote() 
         let mut stage = Stage::new(&scenario, Sight::default());
         stage.run(Duration::from_millis(1_000));
         let leader = stage.cluster.leader().unwrap().id;
-        stage.act([Act::FireTimer(NodeId(leader.0 % 5 + 1))]);
+        stage.act([ToldAct::FireTimer(NodeId(leader.0 % 5 + 1))]);
         stage.run(Duration::from_millis(1_000));
         let last = |stage: &Stage| stage.story().episodes().last().unwrap().sentences.clone();
         assert_eq!(kind(&last(&stage).pop().unwrap().claim), "Prevented", "seed {seed}");
@@ -490,7 +490,7 @@ fn a_split_vote_is_offered_exactly_where_one_click_causes_it() {
             let leader = stage.cluster.leader().unwrap().id;
             stage.act(
                 (1..=down)
-                    .map(|after| Act::Crash(NodeId((leader.0 + after - 1) % nodes + 1)))
+                    .map(|after| ToldAct::Crash(NodeId((leader.0 + after - 1) % nodes + 1)))
                     .collect::<Vec<_>>(),
             );
             stage.run(Duration::from_millis(1_000));

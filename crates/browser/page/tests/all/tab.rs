@@ -7,7 +7,7 @@ use page_protocol::{Answer, Cue, ExportKind, FromRecorder, LearnReport, LessonVi
 use raft_core::{Instant, NodeId};
 use recorder::Recorder;
 use story::cluster::Cluster;
-use story::journal::{Act, Action, ActionId, Author, Record};
+use story::journal::{ActionId, Author, JournalAction, Record, ToldAct};
 use trace::ClientEvent;
 use trace::tape::NodeSegment;
 
@@ -117,9 +117,9 @@ impl Tab {
         let (id, push): (_, ftqueue::Operation) = (ActionId(100 + item), format!("push 1 {item}").parse().unwrap());
         self.write(
             at,
-            Record::Action(Action {
+            Record::Action(JournalAction {
                 beside: Some(beside),
-                ..Action::new(id, Author::Person, Act::Call(push.clone()))
+                ..JournalAction::new(id, Author::Person, ToldAct::Call(push.clone()))
             }),
         );
         if let Some(client) = client {

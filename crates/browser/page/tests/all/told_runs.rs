@@ -8,9 +8,9 @@ use page_protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToReco
 use raft_core::{Instant, NodeId, Payload, Role, Rule, Rules};
 use sim::{Scenario, ScenarioOptions};
 use story::cluster::Cluster;
-use story::journal::{Action, ActionId, Author, Record};
+use story::journal::{ActionId, Author, JournalAction, Record};
 use story::lanes::Lanes;
-use story::{Act, Claim, Episode, SENTENCES_MAX, Sentence, Teller, ToldRun};
+use story::{Claim, Episode, SENTENCES_MAX, Sentence, Teller, ToldAct, ToldRun};
 use test_kit::page::live_run;
 use trace::{ClientEvent, Guarantee, SimulatedFault, UserAction};
 use translation::{Catalogue, Translator};
@@ -101,10 +101,10 @@ fn a_branch_tells_each_action_after_the_past_of_the_live_run() {
     assert!(text(&told).contains("Node 1 is back."));
 
     let mut live = Teller::new(Instant(0), 3);
-    for (at, act) in [(1, Act::Start(ONE)), (FORK.0 + 1, Act::Crash(NodeId(2)))] {
+    for (at, act) in [(1, ToldAct::Start(ONE)), (FORK.0 + 1, ToldAct::Crash(NodeId(2)))] {
         live.add(
             Instant(at),
-            Record::Action(Action::new(ActionId(1), Author::Person, act)),
+            Record::Action(JournalAction::new(ActionId(1), Author::Person, act)),
         );
     }
     live.tell_before(told.until);
@@ -285,7 +285,7 @@ fn a_branch_continues_the_clicks_that_wait_in_line_but_not_those_that_were_given
     tab.push(earlier, 4, ONE, None);
     tab.write(
         earlier,
-        Record::Action(Action::new(ActionId(1), Author::Person, Act::GiveUp)),
+        Record::Action(JournalAction::new(ActionId(1), Author::Person, ToldAct::GiveUp)),
     );
     tab.client_event(earlier, 0, ClientEvent::Cancelled);
     for (item, client) in [(7, Some(0)), (19, None), (5, None)] {

@@ -6,7 +6,7 @@
 use node::protocol::{MessageAction, ToNode};
 use page_protocol::{FromRecorder, LIVE, RunId};
 use raft_core::Instant;
-use story::journal::{Act, Author, Entry, Record};
+use story::journal::{Author, Entry, Record, ToldAct};
 use timeline::{FlightEnd, Subject};
 use trace::UserAction;
 
@@ -26,7 +26,7 @@ impl Recording {
     /// Adds an entry to the journal of the live run. A timer that a person has fired also gets a mark on the timeline.
     pub(crate) fn add_live_entry(&mut self, entry: Entry) {
         if let Record::Action(action) = &entry.1
-            && let [Act::FireTimer(node)] = action.acts[..]
+            && let [ToldAct::FireTimer(node)] = action.acts[..]
         {
             self.record_manual_fault(entry.0, &UserAction::FireTimer(node));
         }

@@ -4,7 +4,7 @@ use node::Node;
 use node::protocol::LogPatch;
 use page_protocol::{ENTRIES_SHOWN_MAX, ShownNode};
 use raft_core::{Entry, LogIndex, NodeId, Payload};
-use story::Act;
+use story::ToldAct;
 use trace::tape::{ClusterAt, DiskState};
 
 /// Describes every member at an instant. A member that is down is shown as it would start from its disk. `before` has the nodes that were shown
@@ -13,14 +13,14 @@ use trace::tape::{ClusterAt, DiskState};
 /// The acts `under_way` count as done. So the picture of a click shows its crash or its cut, even if the clock of a node was ahead.
 pub(crate) fn nodes(
     moment: &ClusterAt,
-    under_way: &[&Act],
+    under_way: &[&ToldAct],
     disk: impl Fn(NodeId) -> Option<DiskState>,
     before: Option<&[ShownNode]>,
 ) -> Vec<ShownNode> {
     let shown = |(id, node): &(NodeId, Option<Node>)| {
         let is_stopped = under_way
             .iter()
-            .any(|act| matches!(act, Act::Crash(own) | Act::Wipe(own) if own == id));
+            .any(|act| matches!(act, ToldAct::Crash(own) | ToldAct::Wipe(own) if own == id));
         let mut shown = match node.as_ref().filter(|_| !is_stopped) {
             Some(node) => described(*id, node),
             None => {
@@ -36,12 +36,12 @@ pub(crate) fn nodes(
         };
         for act in under_way {
             match **act {
-                Act::Link { from, to, cut } if from == *id => {
+                ToldAct::Link { from, to, cut } if from == *id => {
                     shown.cut.retain(|peer| *peer != to);
                     shown.cut.extend(cut.then_some(to));
                     shown.cut.sort_unstable();
                 }
-                Act::SetPaused(own, paused) if own == *id && shown.runs => {
+                ToldAct::SetPaused(own, paused) if own == *id && shown.runs => {
                     shown.status.iter_mut().for_each(|status| status.paused = paused)
                 }
                 _ => {}

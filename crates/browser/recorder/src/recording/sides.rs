@@ -2,7 +2,7 @@
 
 use netem::LinkSettings;
 use raft_core::{Instant, NodeId};
-use story::journal::{Act, ActionId, OpenCall};
+use story::journal::{ActionId, OpenCall, ToldAct};
 use trace::tape::ClusterAt;
 use trace::{SimulatedFault, UserAction};
 
@@ -41,10 +41,10 @@ impl Recording {
 fn missed_acts(parent: &Run, at: Instant) -> Vec<UserAction> {
     let moment = std::cell::LazyCell::new(|| parent.checked_run.tape.cluster_at(at));
     let running = |id| moment.nodes.iter().find(|(own, _)| *own == id)?.1.as_ref();
-    let is_missed = |act: &&Act| match **act {
-        Act::Crash(id) | Act::Wipe(id) => running(id).is_some(),
-        Act::SetPaused(id, paused) => running(id).is_some_and(|node| node.is_paused() != paused),
-        Act::Link { from, to, cut } => {
+    let is_missed = |act: &&ToldAct| match **act {
+        ToldAct::Crash(id) | ToldAct::Wipe(id) => running(id).is_some(),
+        ToldAct::SetPaused(id, paused) => running(id).is_some_and(|node| node.is_paused() != paused),
+        ToldAct::Link { from, to, cut } => {
             running(from).is_some_and(|node| node.cut_outbound().contains(&to) != cut)
                 || running(to).is_some_and(|node| node.cut_inbound().any(|peer| peer == from) != cut)
         }
@@ -59,13 +59,13 @@ fn missed_acts(parent: &Run, at: Instant) -> Vec<UserAction> {
 }
 
 /// Returns the act with which a branch does the same to these nodes, if it can.
-pub(crate) fn repetition(act: &Act, moment: &ClusterAt) -> Option<UserAction> {
+pub(crate) fn repetition(act: &ToldAct, moment: &ClusterAt) -> Option<UserAction> {
     Some(match *act {
-        Act::Crash(id) => UserAction::Crash(id),
-        Act::Start(id) => UserAction::Start(id),
-        Act::Wipe(id) => UserAction::Wipe(id),
-        Act::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
-        Act::Link { from, to, cut } => {
+        ToldAct::Crash(id) => UserAction::Crash(id),
+        ToldAct::Start(id) => UserAction::Start(id),
+        ToldAct::Wipe(id) => UserAction::Wipe(id),
+        ToldAct::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
+        ToldAct::Link { from, to, cut } => {
             // All links of a page have the same delay.
             let (_, link) = moment
                 .nodes
@@ -77,13 +77,13 @@ pub(crate) fn repetition(act: &Act, moment: &ClusterAt) -> Option<UserAction> {
                 settings: LinkSettings { cut, ..link },
             }
         }
-        Act::Call(ref operation) => UserAction::Submit(operation.clone()),
-        Act::Admin(ref request) => UserAction::Admin(request.clone()),
-        Act::FireTimer(id) => UserAction::FireTimer(id),
-        Act::Recover => UserAction::Recover,
-        Act::Message(message, to, action) => UserAction::AlterMessage { to, message, action },
-        Act::GiveUp => UserAction::Simulate(SimulatedFault::GiveUp),
-        Act::Set(_) => return None,
+        ToldAct::Call(ref operation) => UserAction::Submit(operation.clone()),
+        ToldAct::Admin(ref request) => UserAction::Admin(request.clone()),
+        ToldAct::FireTimer(id) => UserAction::FireTimer(id),
+        ToldAct::Recover => UserAction::Recover,
+        ToldAct::Message(message, to, action) => UserAction::AlterMessage { to, message, action },
+        ToldAct::GiveUp => UserAction::Simulate(SimulatedFault::GiveUp),
+        ToldAct::Set(_) => return None,
     })
 }
 

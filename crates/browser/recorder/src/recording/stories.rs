@@ -9,7 +9,7 @@ use std::rc::{Rc, Weak};
 use node::codec;
 use page_protocol::{FromRecorder, LIVE, RunId};
 use raft_core::{Duration, Instant};
-use story::journal::{Act, Author, just_before};
+use story::journal::{Author, ToldAct, just_before};
 use story::{Claim, Recall, Teller, ToldRun};
 use trace::Guarantee;
 
@@ -209,7 +209,7 @@ impl Recording {
             .iter()
             .flat_map(|journal| journal.actions(first.first_state()));
         let click =
-            clicks.find(|(_, action)| action.author == Author::Person && matches!(action.acts[0], Act::Start(_)));
+            clicks.find(|(_, action)| action.author == Author::Person && matches!(action.acts[0], ToldAct::Start(_)));
         from.max(click.map_or(first.first_state(), |(at, _)| just_before(at)))
             .min(until)
     }

@@ -5,7 +5,7 @@ mod guess;
 
 use raft_core::{Duration, Instant};
 use serde::{Deserialize, Serialize};
-use story::journal::{Act, Action, ActionId, Author, Entry, Journal, Record, Setup, just_before};
+use story::journal::{ActionId, Author, Entry, Journal, JournalAction, Record, Setup, ToldAct, just_before};
 use trace::{Alteration, SimulatedFault, UserAction};
 
 use self::calls::{Caller, Calls};
@@ -73,8 +73,9 @@ impl Run {
             let id = last.1.id;
             told_acts.take_while(|(_, mark)| mark.id == id).last().unwrap_or(last)
         });
-        let joined = first
-            .filter(|(first, mark)| mark.author == author && Act::of(act).is_some_and(|next| first.goes_with(&next)));
+        let joined = first.filter(|(first, mark)| {
+            mark.author == author && ToldAct::of(act).is_some_and(|next| first.goes_with(&next))
+        });
         self.act_with(
             Mark::new(joined.map_or(branch.next_action, |(_, mark)| mark.id), author),
             act,
@@ -150,7 +151,7 @@ impl Run {
     }
 
     /// Returns the acts that real nodes may not have carried out yet at an instant. Their clocks differ, and messages take time.
-    pub(crate) fn acts_under_way(&self, at: Instant) -> Vec<&Act> {
+    pub(crate) fn acts_under_way(&self, at: Instant) -> Vec<&ToldAct> {
         let lasting = self.journal.iter().flat_map(|journal| journal.lasting_acts(at));
         lasting
             .filter(|(then, _)| at.since(*then) < UNDER_WAY_MAX)
@@ -190,7 +191,7 @@ impl Run {
         for (&(at, ref act), &mark) in branch.acts.iter().zip(&branch.marks) {
             let mut caller = Caller::Told(mark.id);
             let told = match act {
-                UserAction::Recover => self.recoveries().any(|then| then == at).then_some(Act::Recover),
+                UserAction::Recover => self.recoveries().any(|then| then == at).then_some(ToldAct::Recover),
                 // Earlier releases have continued a call in line without its number.
                 UserAction::Simulate(SimulatedFault::SubmitBeside(_, operation)) if at == self.left() => {
                     match calls.take_from_line(at, operation) {
@@ -204,8 +205,8 @@ impl Run {
                 _ => told(act, mark),
             };
             match told {
-                Some(Act::Call(_)) if mark.author == Author::Page => caller = Caller::Untold,
-                Some(Act::Call(_)) if calls.recent.is_load(at, mark.author) => caller = Caller::Load,
+                Some(ToldAct::Call(_)) if mark.author == Author::Page => caller = Caller::Untold,
+                Some(ToldAct::Call(_)) if calls.recent.is_load(at, mark.author) => caller = Caller::Load,
                 Some(told) => entries.push((at, Record::Action(action_of(act, told, mark)))),
                 None => {}
             }
@@ -234,17 +235,17 @@ fn after(id: ActionId) -> ActionId {
 }
 
 /// Returns how the journal has an act of a branch.
-fn told(act: &UserAction, mark: Mark) -> Option<Act> {
+fn told(act: &UserAction, mark: Mark) -> Option<ToldAct> {
     match *act {
         _ if mark.is_inherited || mark.is_idle => None,
         // A lesson steers many messages, to get the order that it wants to show.
         UserAction::AlterMessage { .. } if mark.author == Author::Lesson => None,
-        UserAction::Simulate(SimulatedFault::Alter(Alteration::CutLog(id, _))) => Some(Act::Start(id)),
-        _ => Act::of(act),
+        UserAction::Simulate(SimulatedFault::Alter(Alteration::CutLog(id, _))) => Some(ToldAct::Start(id)),
+        _ => ToldAct::of(act),
     }
 }
 
-fn action_of(act: &UserAction, told: Act, mark: Mark) -> Action {
+fn action_of(act: &UserAction, told: ToldAct, mark: Mark) -> JournalAction {
     let (beside, label) = match *act {
         UserAction::Simulate(SimulatedFault::SubmitBeside(id, _)) => (Some(id), None),
         UserAction::Simulate(SimulatedFault::Call(id, label, _) | SimulatedFault::CallInTurn(id, label, _)) => {
@@ -252,10 +253,10 @@ fn action_of(act: &UserAction, told: Act, mark: Mark) -> Action {
         }
         _ => (None, None),
     };
-    Action {
+    JournalAction {
         beside,
         label,
-        ..Action::new(mark.id, mark.author, told)
+        ..JournalAction::new(mark.id, mark.author, told)
     }
 }
 
@@ -276,8 +277,8 @@ fn drop_stops_of_restarts(entries: &mut Vec<Entry>) {
     entries.reverse();
     entries.retain(|(at, record)| match record {
         Record::Action(action) => match action.acts[0] {
-            Act::Crash(id) | Act::Wipe(id) if later.contains(&(*at, id)) => false,
-            Act::Start(id) | Act::Wipe(id) => {
+            ToldAct::Crash(id) | ToldAct::Wipe(id) if later.contains(&(*at, id)) => false,
+            ToldAct::Start(id) | ToldAct::Wipe(id) => {
                 later.insert((*at, id));
                 true
             }

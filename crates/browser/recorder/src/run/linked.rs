@@ -3,7 +3,7 @@
 use ftqueue::Operation;
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
-use story::journal::{Act, Action, ActionId, Author, Journal, Record, Setup};
+use story::journal::{ActionId, Author, Journal, JournalAction, Record, Setup, ToldAct};
 use story::what_if::Change;
 use story::{Recall, Setting};
 use trace::{ClientEvent, OpenCall, SimulatedFault, UserAction};
@@ -111,28 +111,28 @@ impl FirstLinked {
         const FIRST_ID: u32 = 1 << 20;
         let waiting = self.waiting.iter().filter_map(|act| match act {
             UserAction::Simulate(SimulatedFault::Confine(client, operation, id)) => {
-                Some((first, Act::Call(operation.clone()), Some(*id), Some(*client)))
+                Some((first, ToldAct::Call(operation.clone()), Some(*id), Some(*client)))
             }
             UserAction::Simulate(SimulatedFault::SubmitBeside(id, operation)) => {
-                Some((first, Act::Call(operation.clone()), Some(*id), None))
+                Some((first, ToldAct::Call(operation.clone()), Some(*id), None))
             }
             _ => None,
         });
         let calls = self
             .calls
             .iter()
-            .map(|(at, operation, id)| (*at, Act::Call(operation.clone()), Some(*id), None));
+            .map(|(at, operation, id)| (*at, ToldAct::Call(operation.clone()), Some(*id), None));
         let settings = self
             .settings
             .iter()
-            .map(|(at, setting)| (*at, Act::Set(*setting), None, None));
+            .map(|(at, setting)| (*at, ToldAct::Set(*setting), None, None));
         let mut journal = Journal::default();
         for ((at, act, beside, client), id) in waiting.chain(calls).chain(settings).zip((FIRST_ID..).map(ActionId)) {
             journal.add(
                 at,
-                Record::Action(Action {
+                Record::Action(JournalAction {
                     beside,
-                    ..Action::new(id, Author::Person, act)
+                    ..JournalAction::new(id, Author::Person, act)
                 }),
             );
             if let Some(call) = self.open_calls.iter().find(|call| Some(call.client) == client) {

@@ -9,7 +9,7 @@ use super::claim::{Caller, Claim, Detour};
 use super::ledger::{WriteId, write_id};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{is_reached, shortage, strength};
-use crate::journal::{Action, ActionId, Author};
+use crate::journal::{ActionId, Author, JournalAction};
 use crate::quorum::Tally;
 
 /// Older calls than these go untold.
@@ -139,7 +139,7 @@ pub(crate) struct Calls {
 
 impl Calls {
     /// Adds an action, if it is a call.
-    pub(crate) fn add(&mut self, action: &Action) {
+    pub(crate) fn add(&mut self, action: &JournalAction) {
         let Some(operation) = action.call() else { return };
         self.open.drain(..self.open.len().saturating_sub(CALLS_MAX));
         self.open.push(Call {

@@ -14,7 +14,7 @@ use crate::diagnosis::{
     Shortage, follows, has_unseen, is_reached, is_starting, lacks_data, may_follow, shortage, steady_leader, team,
 };
 use crate::flights::Flight;
-use crate::journal::Act;
+use crate::journal::ToldAct;
 use crate::members::{goals, longest_timeout};
 use crate::recovery::{DataLoss, recovers_by_itself, reported_loss};
 
@@ -120,7 +120,7 @@ impl<'a> Telling<'a> {
         };
         // The result follows the answer a moment later.
         let since = Instant(self.now.0.saturating_sub(heartbeat.0)).max(self.scene.began);
-        let is_call = matches!(self.scene.gesture.first, Act::Call(_));
+        let is_call = matches!(self.scene.gesture.first, ToldAct::Call(_));
         (is_call && is_new)
             || (self.calls.waiting().is_some() && cluster.flights.between(since, self.now).any(is_late_answer))
     }
@@ -129,7 +129,7 @@ impl<'a> Telling<'a> {
     fn end_unsettled(&mut self, why: Claim) {
         self.tell_earlier_answers(true);
         self.tell_own_answer();
-        let is_call = matches!(self.scene.gesture.first, Act::Call(_));
+        let is_call = matches!(self.scene.gesture.first, ToldAct::Call(_));
         let waiting = self.calls.last_wait(self.cluster);
         let Some(waits) = waiting.filter(|_| self.has_room(Rank::Answer)) else {
             return self.tell(Rank::Last, why);
@@ -290,7 +290,7 @@ impl<'a> Telling<'a> {
 
     /// Returns the statement that pre-vote has defeated a timer that was fired by hand.
     fn prevented_election(&self) -> Option<Claim> {
-        let is_defeated = matches!(self.scene.gesture.first, Act::FireTimer(_)) && !self.needs_election();
+        let is_defeated = matches!(self.scene.gesture.first, ToldAct::FireTimer(_)) && !self.needs_election();
         let mut sentences = self.episode.sentences.iter().filter(|_| is_defeated);
         sentences.find_map(|told| match told.claim {
             Claim::TimesOut {
@@ -346,7 +346,7 @@ impl<'a> Telling<'a> {
     /// Returns what has become of a change of the members. No later episode waits for the request.
     fn request_outcome(&mut self, leader: &Node) -> Option<Claim> {
         let request = self.request.take()?;
-        let is_own = matches!(self.scene.gesture.first, Act::Admin(_));
+        let is_own = matches!(self.scene.gesture.first, ToldAct::Admin(_));
         let outcome = if request.is_fulfilled(self.cluster) {
             request.outcome(self.cluster, leader)?
         } else {

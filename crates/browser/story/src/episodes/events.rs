@@ -10,7 +10,7 @@ use super::claim::{Claim, Objection};
 use super::scene::{Rank, Telling};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{has_unseen, reaches_majority, works};
-use crate::journal::Act;
+use crate::journal::ToldAct;
 use crate::members::goals;
 use crate::quorum::Tally;
 
@@ -154,7 +154,7 @@ impl Telling<'_> {
             Event::Leadership(LeadershipEvent::TransferStarted { to, .. }) => {
                 self.draft(at, node.term(), Rank::Detail, 1, Claim::HandsOver { from: id, to });
             }
-            Event::ReadConfirmed { .. } if matches!(self.scene.gesture.first, Act::Call(Operation::Read(_))) => {
+            Event::ReadConfirmed { .. } if matches!(self.scene.gesture.first, ToldAct::Call(Operation::Read(_))) => {
                 self.draft(at, node.term(), Rank::Detail, 1, Claim::Confirmed { leader: id });
             }
             _ => {}
@@ -237,7 +237,7 @@ impl Telling<'_> {
     /// Drafts how a node comes back and catches up.
     fn draft_return(&mut self, at: Instant, node: &Node, event: &Event) {
         let id = node.id;
-        let is_started = self.scene.gesture.first == Act::Start(id) && self.scene.gesture.nodes.len() == 1;
+        let is_started = self.scene.gesture.first == ToldAct::Start(id) && self.scene.gesture.nodes.len() == 1;
         let claim = match *event {
             Event::BecameFollower {
                 reason: FollowReason::Booted,
@@ -263,7 +263,7 @@ impl Telling<'_> {
                 ..
             } if self.scene.away.contains(&id)
                 && self.scene.leader == Some((leader, term))
-                && !matches!(self.scene.gesture.first, Act::Call(_) | Act::Admin(_)) =>
+                && !matches!(self.scene.gesture.first, ToldAct::Call(_) | ToldAct::Admin(_)) =>
             {
                 Claim::Follows { node: id, leader }
             }

@@ -7,14 +7,14 @@ use raft_core::{NodeId, Standing};
 use super::wording::{name, named};
 use crate::cluster::Cluster;
 use crate::diagnosis::strength;
-use crate::journal::{Act, Action, Author, Setting};
+use crate::journal::{Author, JournalAction, Setting, ToldAct};
 use crate::members::goals;
 use crate::write_words;
 
 /// The acts of one action, which are all of one kind.
 #[derive(Debug)]
 pub(super) struct Gesture {
-    pub(super) first: Act,
+    pub(super) first: ToldAct,
     /// The nodes that the actions name, in ascending order. Empty for links and calls.
     pub(super) nodes: Vec<NodeId>,
     /// The new settings.
@@ -31,23 +31,23 @@ pub(super) struct Gesture {
 
 impl Gesture {
     /// Returns the gesture of acts that are not carried out yet. There must be at least one.
-    pub(super) fn of(acts: &[Act], cluster: &Cluster) -> Gesture {
+    pub(super) fn of(acts: &[ToldAct], cluster: &Cluster) -> Gesture {
         // *Split the vote* switches extensions off only while its timers fire.
         let acts = match acts {
             [
-                Act::Set(Setting::Extensions),
+                ToldAct::Set(Setting::Extensions),
                 timers @ ..,
-                Act::Set(Setting::Extensions),
-            ] if matches!(timers, [Act::FireTimer(_), ..]) => timers,
+                ToldAct::Set(Setting::Extensions),
+            ] if matches!(timers, [ToldAct::FireTimer(_), ..]) => timers,
             _ => acts,
         };
         let (mut settings, mut cuts, mut repaired) = (Vec::new(), Vec::new(), Vec::new());
         for act in acts {
             match *act {
-                Act::Link { from, to, cut: true } if !cluster.is_cut(from, to) => cuts.push((from, to)),
-                Act::Link { from, to, cut: false } if cluster.is_cut(from, to) => repaired.push((from, to)),
-                Act::Link { from, to, cut: false } => cuts.retain(|cut| *cut != (from, to)),
-                Act::Set(setting) if !settings.contains(&setting) => settings.push(setting),
+                ToldAct::Link { from, to, cut: true } if !cluster.is_cut(from, to) => cuts.push((from, to)),
+                ToldAct::Link { from, to, cut: false } if cluster.is_cut(from, to) => repaired.push((from, to)),
+                ToldAct::Link { from, to, cut: false } => cuts.retain(|cut| *cut != (from, to)),
+                ToldAct::Set(setting) if !settings.contains(&setting) => settings.push(setting),
                 _ => {}
             }
         }
@@ -80,22 +80,25 @@ impl Gesture {
 
     /// Reports whether the others no longer hear from a node because of this gesture.
     pub(super) fn silences(&self, id: NodeId) -> bool {
-        let stops = matches!(self.first, Act::Crash(_) | Act::Wipe(_) | Act::SetPaused(_, true));
+        let stops = matches!(
+            self.first,
+            ToldAct::Crash(_) | ToldAct::Wipe(_) | ToldAct::SetPaused(_, true)
+        );
         (stops && self.nodes.contains(&id)) || self.isolated == Some(id)
     }
 
     /// Returns the title and the heading of the episode of its action.
-    pub(super) fn names(&self, action: &Action, cluster: &Cluster) -> (String, String) {
+    pub(super) fn names(&self, action: &JournalAction, cluster: &Cluster) -> (String, String) {
         let (title, own) = self.own_names(cluster);
         let heading = match &self.first {
-            Act::Start(id) if self.nodes.len() == 1 && cluster.node(*id).is_some_and(|node| node.runs()) => {
+            ToldAct::Start(id) if self.nodes.len() == 1 && cluster.node(*id).is_some_and(|node| node.runs()) => {
                 format!("{id} crashes and starts again")
             }
-            Act::Recover => own,
+            ToldAct::Recover => own,
             _ if action.author == Author::Person => heading_at_cut(action, cluster).unwrap_or(own),
-            Act::Call(operation) => format!("A client sends “{}”", name(operation)),
-            Act::Link { .. } if self.isolated.is_none() => "The links change".to_owned(),
-            Act::Admin(_) => "The cluster is asked for a change".to_owned(),
+            ToldAct::Call(operation) => format!("A client sends “{}”", name(operation)),
+            ToldAct::Link { .. } if self.isolated.is_none() => "The links change".to_owned(),
+            ToldAct::Admin(_) => "The cluster is asked for a change".to_owned(),
             _ => title.clone(),
         };
         (title, heading)
@@ -109,31 +112,31 @@ impl Gesture {
         let is_one = self.nodes.len() == 1;
         let is_leader = is_one && self.nodes.first() == leader.as_ref();
         match &self.first {
-            Act::Crash(_) if is_leader => (format!("{nodes} crashes"), "You crashed the leader".to_owned()),
-            Act::Crash(_) if is_one => (format!("{nodes} crashes"), format!("You crashed {nodes}")),
-            Act::Crash(_) => (format!("{nodes} crash"), format!("You crashed {nodes}")),
-            Act::Start(_) if is_one => (format!("{nodes} starts"), format!("You started {nodes}")),
-            Act::Start(_) => (
+            ToldAct::Crash(_) if is_leader => (format!("{nodes} crashes"), "You crashed the leader".to_owned()),
+            ToldAct::Crash(_) if is_one => (format!("{nodes} crashes"), format!("You crashed {nodes}")),
+            ToldAct::Crash(_) => (format!("{nodes} crash"), format!("You crashed {nodes}")),
+            ToldAct::Start(_) if is_one => (format!("{nodes} starts"), format!("You started {nodes}")),
+            ToldAct::Start(_) => (
                 format!("{nodes} start"),
                 format!("You started {} nodes", self.nodes.len()),
             ),
-            Act::Wipe(_) => (format!("{nodes} wiped"), format!("You wiped the disk of {nodes}")),
-            Act::SetPaused(_, true) => (format!("{nodes} paused"), format!("You paused {nodes}")),
-            Act::SetPaused(_, false) => (format!("{nodes} resumed"), format!("You resumed {nodes}")),
-            Act::FireTimer(_) => (format!("timer of {nodes}"), format!("You fired the timer of {nodes}")),
-            Act::Set(Setting::Network { .. }) => own("other network", "You changed the network"),
-            Act::Set(Setting::Timers { .. }) => own("other timers", "You changed the timers"),
-            Act::Set(Setting::Rules { .. }) => own("other rules", "You changed the rules"),
-            Act::Set(Setting::Extensions) => own("other extensions", "You changed the extensions"),
-            Act::GiveUp => own("given up", "You gave up"),
-            Act::Message(.., MessageAction::Drop) => own("message dropped", "You dropped a message"),
-            Act::Message(.., MessageAction::Hold) => own("message held", "You held a message"),
-            Act::Message(.., MessageAction::Release) => own("message released", "You released a message"),
-            Act::Message(.., MessageAction::Duplicate) => own("message duplicated", "You duplicated a message"),
-            Act::Message(.., MessageAction::Deliver) => own("message delivered", "You delivered a message"),
+            ToldAct::Wipe(_) => (format!("{nodes} wiped"), format!("You wiped the disk of {nodes}")),
+            ToldAct::SetPaused(_, true) => (format!("{nodes} paused"), format!("You paused {nodes}")),
+            ToldAct::SetPaused(_, false) => (format!("{nodes} resumed"), format!("You resumed {nodes}")),
+            ToldAct::FireTimer(_) => (format!("timer of {nodes}"), format!("You fired the timer of {nodes}")),
+            ToldAct::Set(Setting::Network { .. }) => own("other network", "You changed the network"),
+            ToldAct::Set(Setting::Timers { .. }) => own("other timers", "You changed the timers"),
+            ToldAct::Set(Setting::Rules { .. }) => own("other rules", "You changed the rules"),
+            ToldAct::Set(Setting::Extensions) => own("other extensions", "You changed the extensions"),
+            ToldAct::GiveUp => own("given up", "You gave up"),
+            ToldAct::Message(.., MessageAction::Drop) => own("message dropped", "You dropped a message"),
+            ToldAct::Message(.., MessageAction::Hold) => own("message held", "You held a message"),
+            ToldAct::Message(.., MessageAction::Release) => own("message released", "You released a message"),
+            ToldAct::Message(.., MessageAction::Duplicate) => own("message duplicated", "You duplicated a message"),
+            ToldAct::Message(.., MessageAction::Deliver) => own("message delivered", "You delivered a message"),
             // The page can also do this without a person.
-            Act::Recover => own("recovery", "The cluster was recovered"),
-            Act::Link { .. } => match (self.isolated, self.cuts.is_empty(), self.repairs) {
+            ToldAct::Recover => own("recovery", "The cluster was recovered"),
+            ToldAct::Link { .. } => match (self.isolated, self.cuts.is_empty(), self.repairs) {
                 (Some(id), ..) if Some(id) == leader => {
                     (format!("{id} is cut off"), "You cut off the leader".to_owned())
                 }
@@ -142,7 +145,7 @@ impl Gesture {
                 (None, true, true) if !self.leaves_cuts => own("links repaired", "You repaired the network"),
                 (None, ..) => own("links set", "You set the links"),
             },
-            Act::Call(operation) => {
+            ToldAct::Call(operation) => {
                 let name = name(operation);
                 match operation {
                     Operation::Write(write) => write_words::episode(write, name),
@@ -150,11 +153,11 @@ impl Gesture {
                     Operation::Read(_) => own(&name, "You asked a question"),
                 }
             }
-            Act::Admin(AdminRequest::TransferLeadership(Some(id))) => {
+            ToldAct::Admin(AdminRequest::TransferLeadership(Some(id))) => {
                 (format!("handover to {id}"), format!("You asked {id} to lead"))
             }
-            Act::Admin(AdminRequest::TransferLeadership(None)) => own("handover", "You asked for another leader"),
-            Act::Admin(request) => match goals(request) {
+            ToldAct::Admin(AdminRequest::TransferLeadership(None)) => own("handover", "You asked for another leader"),
+            ToldAct::Admin(request) => match goals(request) {
                 [(id, Standing::Outside)] if Some(*id) == leader => {
                     (format!("{id} leaves"), "You removed the leader".to_owned())
                 }
@@ -171,7 +174,7 @@ impl Gesture {
 }
 
 /// Returns the heading of a push at a cut, if its larger side is a majority.
-fn heading_at_cut(action: &Action, cluster: &Cluster) -> Option<String> {
+fn heading_at_cut(action: &JournalAction, cluster: &Cluster) -> Option<String> {
     let (Operation::Write(Write::Push { item, .. }), [one, other]) = (action.call()?, &cluster.sides()[..]) else {
         return None;
     };

@@ -11,7 +11,7 @@ use super::scene::Request;
 use super::waits::Waits;
 use super::{Caller, Claim, EPISODES_MAX, Episode, LoadCount, Story, keep_last_episodes};
 use crate::cluster::Cluster;
-use crate::journal::{Act, Action, Journal, Record};
+use crate::journal::{Journal, JournalAction, Record, ToldAct};
 
 /// A call of which the story had told no result when the cluster was rolled back.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -130,10 +130,10 @@ impl Story {
     }
 
     /// Adds the calls that the last episode has taken over or begun, and whose results it has not told.
-    fn find_calls(&mut self, last: &Episode, own: Option<&Action>, entries: &[(Instant, Record)]) {
+    fn find_calls(&mut self, last: &Episode, own: Option<&JournalAction>, entries: &[(Instant, Record)]) {
         for (at, record) in entries {
             match record {
-                Record::Action(action) if action.acts == [Act::GiveUp] => self.calls.cancel_line(*at),
+                Record::Action(action) if action.acts == [ToldAct::GiveUp] => self.calls.cancel_line(*at),
                 Record::Action(action) if Some(action) == own || last.recall.has_call(action.id) => {
                     self.calls.add(action);
                 }
@@ -157,9 +157,9 @@ impl Story {
 }
 
 /// Returns the endings that the story owes after the sentences of an episode.
-fn waits_after(episode: &Episode, action: Option<&Action>) -> Waits {
+fn waits_after(episode: &Episode, action: Option<&JournalAction>) -> Waits {
     let mut waits = episode.recall.waits();
-    if let Some(Act::Admin(body)) = action.map(|action| &action.acts[0]) {
+    if let Some(ToldAct::Admin(body)) = action.map(|action| &action.acts[0]) {
         waits.add_request(Request::new(body.clone(), &Cluster::default()));
     }
     for told in &episode.sentences {

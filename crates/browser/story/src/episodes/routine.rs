@@ -8,7 +8,7 @@ use super::scene::cut_links;
 use super::{Claim, Episode, Story};
 use crate::cluster::Cluster;
 use crate::diagnosis::steady_leader;
-use crate::journal::{Act, Author};
+use crate::journal::{Author, ToldAct};
 
 /// An episode is known when so many like it have been told.
 const TOLD_BEFORE: usize = 2;
@@ -27,8 +27,8 @@ impl Routine {
     pub(super) fn of(gesture: &Gesture, cluster: &Cluster) -> Option<Routine> {
         let leader = steady_leader(cluster).filter(|_| cut_links(cluster) == 0)?;
         match gesture.first {
-            Act::Call(Operation::Write(Write::Push { .. })) => Some(Routine::Push),
-            Act::Crash(_) if gesture.nodes == [leader.id] => Some(Routine::Election),
+            ToldAct::Call(Operation::Write(Write::Push { .. })) => Some(Routine::Push),
+            ToldAct::Crash(_) if gesture.nodes == [leader.id] => Some(Routine::Election),
             _ => None,
         }
     }

@@ -13,7 +13,7 @@ use super::waits::Waits;
 use super::{Episode, SENTENCES_MAX, Sentence};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, steady_leader, strength, works};
-use crate::journal::{Act, ActionId, QueueName, Setting};
+use crate::journal::{ActionId, QueueName, Setting, ToldAct};
 use crate::members::{is_fulfilled, longest_timeout};
 
 /// What the open episode remembers between updates.
@@ -185,55 +185,55 @@ impl Telling<'_> {
         let all = |has: &dyn Fn(&Node) -> bool| gesture.nodes.iter().all(|id| cluster.node(*id).is_some_and(has));
         let nodes = gesture.nodes.clone();
         let claim = match gesture.first {
-            Act::Crash(id) if all(&|node| !node.runs()) => Some(Claim::Gone {
+            ToldAct::Crash(id) if all(&|node| !node.runs()) => Some(Claim::Gone {
                 led: nodes.len() == 1 && Some(id) == leader && cluster.members_only().count() > 1,
                 keeps_disk: all(&keeps_log),
                 nodes,
             }),
-            Act::Wipe(_) if all(&|node| !node.runs()) => Some(Claim::Wiped { nodes }),
-            Act::SetPaused(_, is_paused) if all(&|node| node.runs() && node.paused == is_paused) => {
+            ToldAct::Wipe(_) if all(&|node| !node.runs()) => Some(Claim::Wiped { nodes }),
+            ToldAct::SetPaused(_, is_paused) if all(&|node| node.runs() && node.paused == is_paused) => {
                 Some(Claim::Paused { nodes, is_paused })
             }
-            Act::Start(_) if nodes.len() > 1 && all(&Node::runs) => Some(Claim::Start { nodes }),
-            Act::Recover => Some(Claim::Recovered),
-            Act::Message(message, to, action) => Some(Claim::Altered {
+            ToldAct::Start(_) if nodes.len() > 1 && all(&Node::runs) => Some(Claim::Start { nodes }),
+            ToldAct::Recover => Some(Claim::Recovered),
+            ToldAct::Message(message, to, action) => Some(Claim::Altered {
                 from: message.from,
                 to,
                 action,
             }),
-            Act::Link { .. } => Some(match gesture.isolated {
+            ToldAct::Link { .. } => Some(match gesture.isolated {
                 Some(node) => Claim::CutOff {
                     node,
                     led: Some(node) == leader,
                 },
                 None => state_of_links(cluster),
             }),
-            Act::Call(ref operation @ ftqueue::Operation::Read(_)) => Some(Claim::OnlyReads {
+            ToldAct::Call(ref operation @ ftqueue::Operation::Read(_)) => Some(Claim::OnlyReads {
                 operation: operation.clone(),
             }),
-            Act::Crash(_)
-            | Act::Start(_)
-            | Act::Wipe(_)
-            | Act::SetPaused(..)
-            | Act::Call(_)
-            | Act::Admin(_)
-            | Act::FireTimer(_)
-            | Act::Set(_)
-            | Act::GiveUp => None,
+            ToldAct::Crash(_)
+            | ToldAct::Start(_)
+            | ToldAct::Wipe(_)
+            | ToldAct::SetPaused(..)
+            | ToldAct::Call(_)
+            | ToldAct::Admin(_)
+            | ToldAct::FireTimer(_)
+            | ToldAct::Set(_)
+            | ToldAct::GiveUp => None,
         };
         let began = self.scene.began;
         match (&gesture.first, leader) {
-            (Act::FireTimer(_), _) => {
+            (ToldAct::FireTimer(_), _) => {
                 self.scene.stirred.clone_from(&self.scene.gesture.nodes);
                 self.scene.held_until = began + self.timing.heartbeat;
             }
-            (Act::Message(..), _) => self.scene.held_until = began + self.timing.heartbeat,
+            (ToldAct::Message(..), _) => self.scene.held_until = began + self.timing.heartbeat,
             // A leader notices within two timeouts that no majority answers.
-            (Act::Set(Setting::Network { .. }), _) => {
+            (ToldAct::Set(Setting::Network { .. }), _) => {
                 let timeout = longest_timeout(cluster, self.timing.election_max);
                 self.scene.held_until = began + timeout + timeout;
             }
-            (Act::Link { .. }, Some(leader)) if !self.needs_election() => {
+            (ToldAct::Link { .. }, Some(leader)) if !self.needs_election() => {
                 let is_deserted = |node: &&Node| {
                     works(node) && cluster.is_cut(leader, node.id) && !self.scene.away.contains(&node.id)
                 };

@@ -8,7 +8,7 @@ use super::gesture::Gesture;
 use super::scene::{cut_links, keeps_log};
 use crate::cluster::{Cluster, Node, RunState, Side};
 use crate::diagnosis::{Shortage, is_starting, shortage, strength, works};
-use crate::journal::Act;
+use crate::journal::ToldAct;
 use crate::members::goals;
 
 /// How many pushes a crashed follower should miss.
@@ -211,43 +211,43 @@ impl Tried {
     /// Notes a gesture that is about to be carried out. `leader` led before it.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn note(&mut self, gesture: &Gesture, leader: Option<NodeId>, cluster: &Cluster) {
-        if let Act::Link { .. } = gesture.first {
+        if let ToldAct::Link { .. } = gesture.first {
             self.called_beside.clear();
         }
-        self.all |= u32::from(matches!(gesture.first, Act::Crash(_))) << Step::Crash as u32;
+        self.all |= u32::from(matches!(gesture.first, ToldAct::Crash(_))) << Step::Crash as u32;
         self.all |= u32::from(gesture.cuts_links()) << Step::Cut as u32;
-        let crashes_follower = matches!(gesture.first, Act::Crash(id) if leader.is_some_and(|leader| leader != id));
+        let crashes_follower = matches!(gesture.first, ToldAct::Crash(id) if leader.is_some_and(|leader| leader != id));
         let missed = std::mem::replace(&mut self.missed, crashes_follower.then_some(0));
         let step = match &gesture.first {
-            Act::Call(Operation::Write(Write::Push { .. } | Write::PushAll { .. })) => Step::Push,
-            Act::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
-            Act::Crash(_) if leader.is_some_and(|leader| gesture.nodes.contains(&leader)) => Step::CrashLeader,
-            Act::Start(_) if self.has(Step::CrashLeader) => Step::Start,
-            Act::Link { .. } if leader.is_some() && gesture.isolated == leader => {
+            ToldAct::Call(Operation::Write(Write::Push { .. } | Write::PushAll { .. })) => Step::Push,
+            ToldAct::Call(Operation::Write(Write::Pop { .. })) => Step::Pop,
+            ToldAct::Crash(_) if leader.is_some_and(|leader| gesture.nodes.contains(&leader)) => Step::CrashLeader,
+            ToldAct::Start(_) if self.has(Step::CrashLeader) => Step::Start,
+            ToldAct::Link { .. } if leader.is_some() && gesture.isolated == leader => {
                 self.all |= u32::from(!cluster.options.features.check_quorum) << Step::KeepOldLeader as u32;
                 Step::Isolate
             }
-            Act::Link { .. } if gesture.isolated.is_some() && cluster.options.features.pre_vote => Step::KeepPeace,
-            Act::Link { .. } if gesture.isolated.is_some() => Step::Disturb,
-            Act::Link { .. } if gesture.cuts_links() => Step::Cut,
-            Act::FireTimer(_) if gesture.nodes.len() > 1 => Step::Tie,
-            Act::FireTimer(_) if gesture.settings.is_empty() => Step::Fire,
-            Act::Wipe(_) => Step::Wipe,
-            Act::Admin(AdminRequest::TransferLeadership(_)) => Step::Transfer,
-            Act::Admin(request) => match goals(request) {
+            ToldAct::Link { .. } if gesture.isolated.is_some() && cluster.options.features.pre_vote => Step::KeepPeace,
+            ToldAct::Link { .. } if gesture.isolated.is_some() => Step::Disturb,
+            ToldAct::Link { .. } if gesture.cuts_links() => Step::Cut,
+            ToldAct::FireTimer(_) if gesture.nodes.len() > 1 => Step::Tie,
+            ToldAct::FireTimer(_) if gesture.settings.is_empty() => Step::Fire,
+            ToldAct::Wipe(_) => Step::Wipe,
+            ToldAct::Admin(AdminRequest::TransferLeadership(_)) => Step::Transfer,
+            ToldAct::Admin(request) => match goals(request) {
                 [(_, Standing::Outside), ..] => Step::Remove,
                 _ => Step::Add,
             },
-            Act::Crash(_)
-            | Act::Start(_)
-            | Act::SetPaused(..)
-            | Act::Link { .. }
-            | Act::Call(_)
-            | Act::FireTimer(_)
-            | Act::Set(_)
-            | Act::Recover
-            | Act::Message(..)
-            | Act::GiveUp => return,
+            ToldAct::Crash(_)
+            | ToldAct::Start(_)
+            | ToldAct::SetPaused(..)
+            | ToldAct::Link { .. }
+            | ToldAct::Call(_)
+            | ToldAct::FireTimer(_)
+            | ToldAct::Set(_)
+            | ToldAct::Recover
+            | ToldAct::Message(..)
+            | ToldAct::GiveUp => return,
         };
         self.all |= 1 << step as u32;
         if step == Step::Push {

@@ -27,7 +27,7 @@ pub enum Author {
 
 /// One click, or one command of a script.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Action {
+pub struct JournalAction {
     /// Its number.
     pub id: ActionId,
     /// Its author.
@@ -37,7 +37,7 @@ pub struct Action {
     /// For a call: the label of its queue, if that did not exist yet. The id in its operation then means nothing.
     pub label: Option<Label>,
     /// Its parts, such as the links of one cut. There is at least one.
-    pub acts: Vec<Act>,
+    pub acts: Vec<ToldAct>,
 }
 
 /// How a person has named a queue.
@@ -51,7 +51,7 @@ pub enum QueueName {
 
 /// One part of an action.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Act {
+pub enum ToldAct {
     /// Crashes a node.
     Crash(NodeId),
     /// Starts a node. One that runs crashes first.
@@ -99,10 +99,10 @@ pub enum Setting {
     Extensions,
 }
 
-impl Action {
+impl JournalAction {
     /// Returns an action of one act, on no particular side.
-    pub fn new(id: ActionId, author: Author, act: Act) -> Action {
-        Action {
+    pub fn new(id: ActionId, author: Author, act: ToldAct) -> JournalAction {
+        JournalAction {
             id,
             author,
             beside: None,
@@ -114,7 +114,7 @@ impl Action {
     /// Returns its operation, if it is a call.
     pub fn call(&self) -> Option<&Operation> {
         match self.acts.first()? {
-            Act::Call(operation) => Some(operation),
+            ToldAct::Call(operation) => Some(operation),
             _ => None,
         }
     }
@@ -136,35 +136,35 @@ impl QueueName {
     }
 }
 
-impl Act {
+impl ToldAct {
     /// Returns how a journal has what the page or the simulator carries out, if a story tells such things.
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub fn of(action: &UserAction) -> Option<Act> {
+    pub fn of(action: &UserAction) -> Option<ToldAct> {
         Some(match *action {
-            UserAction::Crash(id) | UserAction::Simulate(SimulatedFault::TornWrite(id)) => Act::Crash(id),
-            UserAction::Start(id) => Act::Start(id),
-            UserAction::Wipe(id) => Act::Wipe(id),
-            UserAction::SetPaused(id, paused) => Act::SetPaused(id, paused),
-            UserAction::SetLink { from, to, settings } => Act::Link {
+            UserAction::Crash(id) | UserAction::Simulate(SimulatedFault::TornWrite(id)) => ToldAct::Crash(id),
+            UserAction::Start(id) => ToldAct::Start(id),
+            UserAction::Wipe(id) => ToldAct::Wipe(id),
+            UserAction::SetPaused(id, paused) => ToldAct::SetPaused(id, paused),
+            UserAction::SetLink { from, to, settings } => ToldAct::Link {
                 from,
                 to,
                 cut: settings.cut,
             },
-            UserAction::FireTimer(id) => Act::FireTimer(id),
-            UserAction::Admin(ref request) => Act::Admin(request.clone()),
-            UserAction::AlterMessage { to, message, action } => Act::Message(message, to, action),
-            UserAction::SetRules(rules) => Act::Set(Setting::Rules {
+            UserAction::FireTimer(id) => ToldAct::FireTimer(id),
+            UserAction::Admin(ref request) => ToldAct::Admin(request.clone()),
+            UserAction::AlterMessage { to, message, action } => ToldAct::Message(message, to, action),
+            UserAction::SetRules(rules) => ToldAct::Set(Setting::Rules {
                 off: rules.ablated().len() as u8,
             }),
-            UserAction::SetFeatures(_) | UserAction::SetPriority(..) => Act::Set(Setting::Extensions),
-            UserAction::Simulate(SimulatedFault::GiveUp) => Act::GiveUp,
+            UserAction::SetFeatures(_) | UserAction::SetPriority(..) => ToldAct::Set(Setting::Extensions),
+            UserAction::Simulate(SimulatedFault::GiveUp) => ToldAct::GiveUp,
             UserAction::Submit(ref operation)
             | UserAction::Simulate(
                 SimulatedFault::SubmitTo(_, ref operation)
                 | SimulatedFault::SubmitBeside(_, ref operation)
                 | SimulatedFault::Call(_, _, ref operation)
                 | SimulatedFault::CallInTurn(_, _, ref operation),
-            ) => Act::Call(operation.clone()),
+            ) => ToldAct::Call(operation.clone()),
             UserAction::SetTiming(_)
             | UserAction::Recover
             | UserAction::Simulate(
@@ -177,12 +177,12 @@ impl Act {
     }
 
     /// Reports whether an action that begins with this act can go on with another one.
-    pub fn goes_with(&self, next: &Act) -> bool {
+    pub fn goes_with(&self, next: &ToldAct) -> bool {
         match (self, next) {
-            (Act::Call(_) | Act::Admin(_) | Act::Message(..), _) => false,
+            (ToldAct::Call(_) | ToldAct::Admin(_) | ToldAct::Message(..), _) => false,
             // This puts new timers to use, or splits the vote.
-            (Act::Set(Setting::Timers { .. } | Setting::Extensions), Act::FireTimer(_)) => true,
-            (Act::SetPaused(_, first), Act::SetPaused(_, next)) => first == next,
+            (ToldAct::Set(Setting::Timers { .. } | Setting::Extensions), ToldAct::FireTimer(_)) => true,
+            (ToldAct::SetPaused(_, first), ToldAct::SetPaused(_, next)) => first == next,
             _ => std::mem::discriminant(self) == std::mem::discriminant(next),
         }
     }
@@ -191,14 +191,18 @@ impl Act {
     #[deny(clippy::wildcard_enum_match_arm)]
     pub fn node(&self) -> Option<NodeId> {
         match *self {
-            Act::Crash(id) | Act::Start(id) | Act::Wipe(id) | Act::SetPaused(id, _) | Act::FireTimer(id) => Some(id),
-            Act::Link { .. }
-            | Act::Call(_)
-            | Act::Admin(_)
-            | Act::Set(_)
-            | Act::Recover
-            | Act::Message(..)
-            | Act::GiveUp => None,
+            ToldAct::Crash(id)
+            | ToldAct::Start(id)
+            | ToldAct::Wipe(id)
+            | ToldAct::SetPaused(id, _)
+            | ToldAct::FireTimer(id) => Some(id),
+            ToldAct::Link { .. }
+            | ToldAct::Call(_)
+            | ToldAct::Admin(_)
+            | ToldAct::Set(_)
+            | ToldAct::Recover
+            | ToldAct::Message(..)
+            | ToldAct::GiveUp => None,
         }
     }
 }

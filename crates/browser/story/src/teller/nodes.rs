@@ -9,7 +9,7 @@ use super::{NodeNews, Teller};
 use crate::client_talks::Exchange;
 use crate::episodes::call_name;
 use crate::flights::Flight;
-use crate::journal::Act;
+use crate::journal::ToldAct;
 use crate::lanes::Lanes;
 
 impl Teller {
@@ -38,18 +38,18 @@ impl Teller {
 
     /// Changes the cluster as an act changes the nodes.
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub(super) fn carry_out(&mut self, act: &Act) {
+    pub(super) fn carry_out(&mut self, act: &ToldAct) {
         match *act {
-            Act::Crash(id) => self.stop(id),
-            Act::Wipe(id) => self.wipe(id),
-            Act::Start(id) => {
+            ToldAct::Crash(id) => self.stop(id),
+            ToldAct::Wipe(id) => self.wipe(id),
+            ToldAct::Start(id) => {
                 self.add_nodes_up_to(id);
                 self.stop(id);
                 self.silent.retain(|other| *other != id);
                 self.cluster.starting(id, 0);
             }
-            Act::SetPaused(id, paused) => self.cluster.set(id, |node| node.paused = paused && node.runs()),
-            Act::Link { from, to, cut } => {
+            ToldAct::SetPaused(id, paused) => self.cluster.set(id, |node| node.paused = paused && node.runs()),
+            ToldAct::Link { from, to, cut } => {
                 if cut {
                     self.add_nodes_up_to(from);
                 }
@@ -58,8 +58,13 @@ impl Teller {
                     node.cut.extend(cut.then_some(to));
                 });
             }
-            Act::GiveUp => self.story.calls.cancel_line(self.now),
-            Act::Call(_) | Act::Admin(_) | Act::FireTimer(_) | Act::Set(_) | Act::Recover | Act::Message(..) => {}
+            ToldAct::GiveUp => self.story.calls.cancel_line(self.now),
+            ToldAct::Call(_)
+            | ToldAct::Admin(_)
+            | ToldAct::FireTimer(_)
+            | ToldAct::Set(_)
+            | ToldAct::Recover
+            | ToldAct::Message(..) => {}
         }
     }
 

@@ -1,14 +1,14 @@
 //! The times in which a link was cut. The folded timeline draws each as a band.
 
 use raft_core::Instant;
-use story::journal::{Act, Journal};
+use story::journal::{Journal, ToldAct};
 
 /// Returns each time from a first cut to the last repair, up to an instant.
 pub fn cut_times(journal: &Journal, end: Instant) -> Vec<(Instant, Instant)> {
     let (mut links, mut times, mut since) = (Vec::new(), Vec::new(), None);
     for (at, action) in journal.actions(end) {
         for act in &action.acts {
-            if let Act::Link { from, to, cut } = *act {
+            if let ToldAct::Link { from, to, cut } = *act {
                 links.retain(|link| *link != (from, to));
                 links.extend(cut.then_some((from, to)));
             }
@@ -26,7 +26,7 @@ pub fn cut_times(journal: &Journal, end: Instant) -> Vec<(Instant, Instant)> {
 #[cfg(test)]
 mod tests {
     use raft_core::NodeId;
-    use story::journal::{Action, ActionId, Author, Record};
+    use story::journal::{ActionId, Author, JournalAction, Record};
 
     use super::*;
 
@@ -34,14 +34,14 @@ mod tests {
     fn a_band_lasts_until_the_last_link_is_repaired() {
         let mut journal = Journal::default();
         for (at, (to, cut)) in (1..).zip([(2, true), (3, true), (2, false), (3, false), (3, false), (2, true)]) {
-            let act = Act::Link {
+            let act = ToldAct::Link {
                 from: NodeId(1),
                 to: NodeId(to),
                 cut,
             };
             journal.add(
                 Instant(at),
-                Record::Action(Action::new(ActionId(at as u32), Author::Person, act)),
+                Record::Action(JournalAction::new(ActionId(at as u32), Author::Person, act)),
             );
         }
         assert_eq!(

@@ -5,7 +5,9 @@
 
 use node::protocol::Report;
 use raft_core::{Duration, Instant, NodeId};
-use story::journal::{Act, Action, ActionId, Author, Entry, Journal, LoadSum, RecentCalls, Record, Setup, just_before};
+use story::journal::{
+    ActionId, Author, Entry, Journal, JournalAction, LoadSum, RecentCalls, Record, Setup, ToldAct, just_before,
+};
 use story::{NodeNews, Teller, ToldRun};
 
 /// From this lag on, the story asks for reports even if no sentence waits. A paused node reports nothing by itself.
@@ -17,7 +19,7 @@ const LAG_MAX: Duration = Duration::from_millis(10_000);
 #[derive(Debug)]
 pub enum StoryInput {
     /// An act that is about to be carried out.
-    Act(Author, Act),
+    Act(Author, ToldAct),
     /// Any other record of the journal.
     Record(Record),
     /// A node has got the message with which it boots.
@@ -55,7 +57,7 @@ pub struct LiveStory {
     has_servers: bool,
     running: Vec<Heard>,
     /// The action that further acts can join, with its instant.
-    gesture: Option<(Instant, Action)>,
+    gesture: Option<(Instant, JournalAction)>,
     last_id: ActionId,
     setup: Option<Setup>,
     /// The entries that the recorder does not have yet.
@@ -84,7 +86,7 @@ impl LiveStory {
     /// Takes what happens at the present instant.
     pub fn take(&mut self, now: Instant, input: StoryInput) {
         match input {
-            StoryInput::Act(author, act) => drop(self.act(now, Action::new(ActionId(0), author, act))),
+            StoryInput::Act(author, act) => drop(self.act(now, JournalAction::new(ActionId(0), author, act))),
             StoryInput::Record(record) => self.write(now, record),
             StoryInput::Booting(id) => {
                 self.forget(id);
@@ -130,7 +132,7 @@ impl LiveStory {
                 self.take(
                     now,
                     match reason {
-                        Restart::Recovery => StoryInput::Act(Author::Person, Act::Recover),
+                        Restart::Recovery => StoryInput::Act(Author::Person, ToldAct::Recover),
                         Restart::Rollback => StoryInput::Record(Record::Rollback),
                     },
                 );
@@ -147,7 +149,7 @@ impl LiveStory {
     }
 
     /// Writes an action, and returns the number that it gives to it. Until [`LiveStory::end_gesture`], acts of one kind join the first.
-    pub fn act(&mut self, now: Instant, mut action: Action) -> ActionId {
+    pub fn act(&mut self, now: Instant, mut action: JournalAction) -> ActionId {
         let at = match self
             .gesture
             .as_ref()
@@ -165,7 +167,7 @@ impl LiveStory {
                 now
             }
         };
-        if let Act::Crash(id) | Act::Wipe(id) = action.acts[0]
+        if let ToldAct::Crash(id) | ToldAct::Wipe(id) = action.acts[0]
             && let Some(heard) = self.forget(id)
             && !self.has_servers
             && heard.until < at
@@ -193,7 +195,7 @@ impl LiveStory {
     }
 
     /// Reports whether an act would join the last action.
-    pub fn joins(&self, author: Author, act: &Act) -> bool {
+    pub fn joins(&self, author: Author, act: &ToldAct) -> bool {
         self.gesture
             .as_ref()
             .is_some_and(|(_, first)| first.author == author && first.acts[0].goes_with(act))
@@ -277,7 +279,7 @@ mod tests {
         }
         live.take(
             Instant(12_000_000),
-            StoryInput::Act(Author::Person, Act::Crash(NodeId(1))),
+            StoryInput::Act(Author::Person, ToldAct::Crash(NodeId(1))),
         );
         let counts = live.journal.entries().iter().map(|(_, record)| match record {
             Record::Load(count, 0) => Some(*count),

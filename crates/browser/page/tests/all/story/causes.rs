@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use page::state::stage::live_story::StoryInput;
 use raft_core::{Duration, Feature, Features, NodeId, Timing};
-use story::journal::{Action, ActionId, Author, Record};
-use story::{Act, Claim, Episode, Headline, Suggestion, headline};
+use story::journal::{ActionId, Author, JournalAction, Record};
+use story::{Claim, Episode, Headline, Suggestion, ToldAct, headline};
 use trace::ClientEvent;
 
 use super::golden::{calm, follow};
@@ -43,8 +43,12 @@ fn a_push_gets_its_ending_if_a_follower_crashes_or_starts_meanwhile() {
         follow(&mut stage, &Suggestion::Push);
         let id = follower(&stage, 1);
         for (item, action, summary) in [
-            (7, Act::Crash(id), "Nothing is lost: 42 and 7 are on four nodes."),
-            (36, Act::Start(id), "Nothing is lost: 42, 7 and 36 are on five nodes."),
+            (7, ToldAct::Crash(id), "Nothing is lost: 42 and 7 are on four nodes."),
+            (
+                36,
+                ToldAct::Start(id),
+                "Nothing is lost: 42, 7 and 36 are on five nodes.",
+            ),
         ] {
             stage.act(push(item));
             stage.run(Duration::from_millis(pause_ms));
@@ -64,7 +68,7 @@ fn a_push_gets_its_ending_if_a_follower_crashes_or_starts_meanwhile() {
 fn a_push_also_gets_its_ending_if_its_leader_crashes() {
     with_an_item(5, |stage, _| {
         stage.act(push(7));
-        stage.act([Act::Crash(leader(stage))]);
+        stage.act([ToldAct::Crash(leader(stage))]);
         stage.run(Duration(2 * REST.0));
         let own = text(last_action(stage.story()));
         assert!(own.contains(" is done."), "{own}");
@@ -75,11 +79,11 @@ fn a_push_also_gets_its_ending_if_its_leader_crashes() {
 fn a_push_that_has_waited_gets_its_ending_when_the_majority_returns() {
     with_an_item(5, |stage, seed| {
         let down = [1, 2, 3].map(|places| follower(stage, places));
-        stage.act(down.map(Act::Crash));
+        stage.act(down.map(ToldAct::Crash));
         stage.run(Duration(2 * REST.0));
         stage.act(push(7));
         stage.run(Duration(2 * REST.0));
-        stage.act(down.map(Act::Start));
+        stage.act(down.map(ToldAct::Start));
         stage.run(Duration(2 * REST.0));
         let own = text(last_action(stage.story()));
         assert!(own.contains(" is done."), "seed {seed}: {own}");
@@ -98,7 +102,7 @@ fn slow_votes_are_named_and_the_suggested_timers_bring_a_leader() {
         follow(stage, &Suggestion::LengthenTimers(2_000));
         stage.run_until(Duration(60 * REST.0), leads);
         stage.set_timing(Timing::default());
-        stage.act([Act::Crash(leader(stage))]);
+        stage.act([ToldAct::Crash(leader(stage))]);
         stage.run_until(Duration(30 * REST.0), |stage| !stage.story().is_open());
         let story = text(last_action(stage.story()));
         let cause = "No leader yet: votes need 2000 ms to return, but the timeout is 300 ms.";
@@ -118,7 +122,7 @@ fn slow_votes_are_named_and_the_suggested_timers_bring_a_leader() {
 #[test]
 fn an_episode_waits_for_its_call_while_earlier_ones_are_answered() {
     with_an_item(1, |stage, _| {
-        let call = |act| Action::new(ActionId(0), Author::Person, act);
+        let call = |act| JournalAction::new(ActionId(0), Author::Person, act);
         let line = Vec::from_iter(
             (0..10)
                 .flat_map(push)
@@ -200,12 +204,12 @@ fn a_second_leader_is_told_with_the_reason_why_it_is_harmless() {
 #[test]
 fn a_lost_majority_names_its_rule_and_a_call_that_is_given_up_is_no_answer() {
     with_an_item(1, |stage, _| {
-        stage.act([1, 2, 3].map(|places| Act::Crash(follower(stage, places))));
+        stage.act([1, 2, 3].map(|places| ToldAct::Crash(follower(stage, places))));
         assert!(text(last_action(stage.story())).ends_with("The cluster waits: at most 2 may fail."));
         assert!(text(last_action(stage.story())).contains("3 of 5 nodes, and also 3 of 4."));
         stage.act(push(7));
         stage.run(REST);
-        stage.act([Act::GiveUp]);
+        stage.act([ToldAct::GiveUp]);
         let last = last_action(stage.story());
         assert_eq!(last.heading, "You gave up");
         assert!(

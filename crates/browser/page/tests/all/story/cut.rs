@@ -7,8 +7,8 @@ use page::state::stage::queue_items::coming_queue;
 use raft_core::{Duration, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
-use story::journal::{Action, ActionId, Author, Record};
-use story::{Act, Suggestion};
+use story::journal::{ActionId, Author, JournalAction, Record};
+use story::{Suggestion, ToldAct};
 
 use super::diary::Called;
 use super::reading::{last_action, push, with_an_item};
@@ -152,7 +152,7 @@ fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
             coming_queue(&stage.cluster, journal.queue_at(at), beside, &journal.open_calls(at))
         };
         for label in [8, 9] {
-            stage.act([Act::Call(format!("create_queue {label}").parse().unwrap())]);
+            stage.act([ToldAct::Call(format!("create_queue {label}").parse().unwrap())]);
             assert_eq!(coming(stage, NodeId(1)), Some(Label(label)));
         }
         told(stage);
@@ -160,7 +160,7 @@ fn a_click_is_meant_for_a_queue_that_is_still_being_created() {
 
         let (old, other) = cut(stage);
         stage.beside = Some(old);
-        stage.act([Act::Call("create_queue 10".parse().unwrap())]);
+        stage.act([ToldAct::Call("create_queue 10".parse().unwrap())]);
         assert_eq!([old, other].map(|id| coming(stage, id)), [Some(Label(10)), None]);
     });
 }
@@ -233,9 +233,9 @@ fn a_suggested_push_can_succeed_or_fails_because_of_the_cut() {
             }
             stage.act(dice.pick(&[0, 0, 1]).map(|kind| {
                 if kind == 0 {
-                    Act::Crash(id)
+                    ToldAct::Crash(id)
                 } else {
-                    Act::SetPaused(id, true)
+                    ToldAct::SetPaused(id, true)
                 }
             }));
             stage.run(Duration::from_millis(dice.below(600)));
@@ -265,7 +265,7 @@ fn no_push_is_suggested_to_a_leader_that_nobody_follows() {
         .flat_map(|id| super::stage::isolation(&stage.cluster, id))
         .collect::<Vec<_>>()
     {
-        if let Act::Link { from, to, .. } = act {
+        if let ToldAct::Link { from, to, .. } = act {
             stage
                 .world
                 .act(&trace::UserAction::SetLink { from, to, settings })
@@ -279,9 +279,9 @@ fn no_push_is_suggested_to_a_leader_that_nobody_follows() {
 /// Clicks *Push* while the client of this side is busy.
 fn push_in_line(stage: &mut Stage, beside: NodeId, item: i64) {
     let [act] = push(item);
-    let action = Action {
+    let action = JournalAction {
         beside: Some(beside),
-        ..Action::new(ActionId(0), Author::Person, act)
+        ..JournalAction::new(ActionId(0), Author::Person, act)
     };
     let operation = action.call().unwrap().clone();
     let id = stage.live.act(stage.page_now(), action);
@@ -302,7 +302,7 @@ fn a_push_in_line_is_said_to_wait_for_the_first_of_its_side() {
         let (old, other) = cut(stage);
         let mut firsts = vec![(old, 7)];
         if seed % 2 == 1 {
-            stage.act([Act::Crash(NodeId(other.0 % 5 + 1))]);
+            stage.act([ToldAct::Crash(NodeId(other.0 % 5 + 1))]);
             firsts.push((other, 19));
         }
         for (beside, item) in firsts.clone() {

@@ -6,7 +6,7 @@ use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use story::cluster::Cluster;
 use story::journal::Author;
-use story::{Act, Claim, Episode, Headline, call_name, headline};
+use story::{Claim, Episode, Headline, ToldAct, call_name, headline};
 
 use super::one_story::{begin_visit, check_file_and_links, visited};
 use super::reading::push;
@@ -82,11 +82,11 @@ fn ends(later: &Claim, earlier: &Claim) -> bool {
     }
 }
 
-fn change(id: NodeId, goal: Standing) -> [Act; 1] {
-    [Act::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)))]
+fn change(id: NodeId, goal: Standing) -> [ToldAct; 1] {
+    [ToldAct::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)))]
 }
 
-fn settle(stage: &mut Stage, acts: impl IntoIterator<Item = Act>) {
+fn settle(stage: &mut Stage, acts: impl IntoIterator<Item = ToldAct>) {
     stage.act(acts);
     stage.run(Duration(2 * REST.0));
 }
@@ -95,7 +95,7 @@ fn settle(stage: &mut Stage, acts: impl IntoIterator<Item = Act>) {
 fn mend(stage: &mut Stage, author: Author) {
     stage.author = author;
     let paused = stage.cluster.members_only().filter(|node| node.paused);
-    let resumed = Vec::from_iter(paused.map(|node| Act::SetPaused(node.id, false)));
+    let resumed = Vec::from_iter(paused.map(|node| ToldAct::SetPaused(node.id, false)));
     for acts in [resumed, start_all(&stage.cluster), repair(&stage.cluster)] {
         stage.act(acts);
     }
@@ -139,21 +139,21 @@ fn a_change_a_rejoining_and_a_lost_majority_get_their_endings_also_in_files_and_
         let expected = match seed % 3 {
             0 => {
                 settle(stage, change(id, Standing::Learner));
-                settle(stage, [Act::Crash(id)]);
+                settle(stage, [ToldAct::Crash(id)]);
                 settle(stage, change(id, Standing::Voter));
                 "Unfinished"
             }
             1 => {
                 settle(stage, isolation(&stage.cluster, id));
-                settle(stage, [Act::Wipe(id)]);
-                settle(stage, [Act::Start(id)]);
+                settle(stage, [ToldAct::Wipe(id)]);
+                settle(stage, [ToldAct::Start(id)]);
                 "Rejoins"
             }
             _ => {
                 stage.set_features(Features::default().with(Feature::CheckQuorum, false));
                 for _ in 0..3 {
                     let id = follower(stage, &mut dice);
-                    settle(stage, [Act::Crash(id)]);
+                    settle(stage, [ToldAct::Crash(id)]);
                 }
                 "NoMajority"
             }
@@ -166,7 +166,7 @@ fn a_change_a_rejoining_and_a_lost_majority_get_their_endings_also_in_files_and_
         for item in 0..seed / 3 % 4 {
             let other = dice.node(&stage.cluster, |node| node.id != id).unwrap();
             match dice.below(3) {
-                0 => settle(stage, [Act::Admin(AdminRequest::TransferLeadership(Some(other)))]),
+                0 => settle(stage, [ToldAct::Admin(AdminRequest::TransferLeadership(Some(other)))]),
                 1 => settle(stage, change(other, Standing::Learner)),
                 _ => settle(stage, push(item as i64)),
             }
@@ -186,7 +186,7 @@ fn whatever_began_gets_its_ending_after_any_clicks() {
         scenario.settings.seed = seed;
         let stage = &mut Stage::new(&scenario, Sight::default());
         stage.run(REST);
-        settle(stage, [Act::Call("create_queue 7".parse().unwrap())]);
+        settle(stage, [ToldAct::Call("create_queue 7".parse().unwrap())]);
         for _ in 0..12 {
             let id = dice.node(&stage.cluster, |node| node.is_member()).unwrap();
             let acts = match dice.below(8) {

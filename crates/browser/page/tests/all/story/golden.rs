@@ -13,7 +13,7 @@ use page::state::stage::halves::near_side;
 use raft_core::{Change, Duration, Feature, Features, NodeId, Standing, Timing};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
 use story::diagnosis::best_log;
-use story::{Act, Suggestion, headline};
+use story::{Suggestion, ToldAct, headline};
 
 use super::stage::{Sight, Stage, isolation, repair, start_all};
 
@@ -52,8 +52,8 @@ pub(super) fn calm(nodes: u8, features: Features) -> Scenario {
 
 /// Does what the page does for a suggestion, and waits until the story rests.
 pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
-    let change = |id, goal| vec![Act::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)))];
-    let call = |write| vec![Act::Call(Operation::Write(write))];
+    let change = |id, goal| vec![ToldAct::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)))];
+    let call = |write| vec![ToldAct::Call(Operation::Write(write))];
     let qid = QueueId(1);
     let actions = match *suggestion {
         Suggestion::Push => {
@@ -71,8 +71,8 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             call(Write::Push { qid, item: 0 })
         }
         Suggestion::Pop => call(Write::Pop { qid }),
-        Suggestion::CrashLeader(id) | Suggestion::Crash(id) => vec![Act::Crash(id)],
-        Suggestion::Start(id) => vec![Act::Start(id)],
+        Suggestion::CrashLeader(id) | Suggestion::Crash(id) => vec![ToldAct::Crash(id)],
+        Suggestion::Start(id) => vec![ToldAct::Start(id)],
         Suggestion::StartAll => start_all(&stage.cluster),
         Suggestion::Isolate(id) => isolation(&stage.cluster, id),
         Suggestion::Disturb { node, pre_vote } => {
@@ -86,7 +86,7 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             let pairs = (0..ids.len()).flat_map(|one| (0..ids.len()).map(move |other| (one, other)));
             let across = pairs.filter(|(one, other)| near[*one] != near[*other]);
             across
-                .map(|(one, other)| Act::Link {
+                .map(|(one, other)| ToldAct::Link {
                     from: ids[one],
                     to: ids[other],
                     cut: true,
@@ -102,24 +102,24 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             stage.set_features(story::as_in_paper(stage.cluster.options.features));
             story::tying_nodes(&stage.cluster)
                 .into_iter()
-                .map(Act::FireTimer)
+                .map(ToldAct::FireTimer)
                 .collect()
         }
         Suggestion::RepairAll => repair(&stage.cluster),
-        Suggestion::Release(message, to) => vec![Act::Message(message, to, node::protocol::MessageAction::Release)],
-        Suggestion::Resume(id) => vec![Act::SetPaused(id, false)],
+        Suggestion::Release(message, to) => vec![ToldAct::Message(message, to, node::protocol::MessageAction::Release)],
+        Suggestion::Resume(id) => vec![ToldAct::SetPaused(id, false)],
         Suggestion::AddNode | Suggestion::AddAnother(_) => {
             change(NodeId(stage.cluster.nodes().count() as u8 + 1), Standing::Voter)
         }
         Suggestion::RemoveLeader(id) => change(id, Standing::Outside),
-        Suggestion::Transfer(id) => vec![Act::Admin(AdminRequest::TransferLeadership(Some(id)))],
-        Suggestion::Wipe(id) => vec![Act::Wipe(id)],
+        Suggestion::Transfer(id) => vec![ToldAct::Admin(AdminRequest::TransferLeadership(Some(id)))],
+        Suggestion::Wipe(id) => vec![ToldAct::Wipe(id)],
         Suggestion::LengthenTimers(round_trip_ms) => {
             let mut settings = page::state::settings::Settings::default();
             settings.fit_timers(round_trip_ms);
             stage.set_timing(settings.timing());
-            let first = best_log(&stage.cluster).map(Act::FireTimer);
-            [Act::Set(settings.as_told()[1])].into_iter().chain(first).collect()
+            let first = best_log(&stage.cluster).map(ToldAct::FireTimer);
+            [ToldAct::Set(settings.as_told()[1])].into_iter().chain(first).collect()
         }
         Suggestion::ChangeSides | Suggestion::Learn => Vec::new(),
     };
@@ -191,26 +191,26 @@ impl Runner for Script {
             }
             .ok_or("no such node")
         };
-        let change = |id, goal| Act::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
+        let change = |id, goal| ToldAct::Admin(AdminRequest::ChangeMembers(Change::of(id, goal)));
         let actions = match command.name.as_str() {
-            "crash" => vec![Act::Crash(node()?)],
+            "crash" => vec![ToldAct::Crash(node()?)],
             "start" => start_all(cluster),
-            "wipe" => vec![Act::Wipe(node()?)],
-            "pause" => vec![Act::SetPaused(node()?, true)],
-            "resume" => vec![Act::SetPaused(node()?, false)],
-            "fire" => vec![Act::FireTimer(node()?)],
+            "wipe" => vec![ToldAct::Wipe(node()?)],
+            "pause" => vec![ToldAct::SetPaused(node()?, true)],
+            "resume" => vec![ToldAct::SetPaused(node()?, false)],
+            "fire" => vec![ToldAct::FireTimer(node()?)],
             "isolate" => isolation(cluster, node()?),
-            "cut" => vec![Act::Link {
+            "cut" => vec![ToldAct::Link {
                 from: leader.ok_or("no leader")?,
                 to: node()?,
                 cut: true,
             }],
-            "recover" => vec![Act::Recover],
+            "recover" => vec![ToldAct::Recover],
             "repair" => repair(cluster),
             "add" => vec![change(node()?, Standing::Voter)],
             "remove" => vec![change(node()?, Standing::Outside)],
-            "transfer" => vec![Act::Admin(AdminRequest::TransferLeadership(Some(node()?)))],
-            "call" => vec![Act::Call(node::command_line::parse(word)?)],
+            "transfer" => vec![ToldAct::Admin(AdminRequest::TransferLeadership(Some(node()?)))],
+            "call" => vec![ToldAct::Call(node::command_line::parse(word)?)],
             "wait" => {
                 stage.run(Duration::from_millis(word.parse()?));
                 Vec::new()

@@ -4,9 +4,9 @@ use page::state::stage::live_story::StoryInput;
 use raft_core::{Duration, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
-use story::journal::{Action, ActionId, Author, Record};
+use story::journal::{ActionId, Author, JournalAction, Record};
 use story::requests::Passage;
-use story::{Act, Episode, Teller};
+use story::{Episode, Teller, ToldAct};
 
 use super::one_story::{begin_visit, check_file_and_links, visited};
 use super::stage::{Sight, Stage};
@@ -17,8 +17,8 @@ pub(crate) fn repeats_sums(episodes: &[Episode]) -> bool {
     episodes.windows(2).any(|pair| pair.iter().all(Episode::is_load))
 }
 
-fn action(author: Author, act: Act) -> Record {
-    Record::Action(Action::new(ActionId(1), author, act))
+fn action(author: Author, act: ToldAct) -> Record {
+    Record::Action(JournalAction::new(ActionId(1), author, act))
 }
 
 fn second(count: u64) -> Instant {
@@ -28,7 +28,7 @@ fn second(count: u64) -> Instant {
 #[test]
 fn hours_of_load_are_one_episode_which_tells_the_first_failure() {
     let mut teller = Teller::new(Instant(0), 1);
-    teller.add(second(1), action(Author::Person, Act::Crash(NodeId(1))));
+    teller.add(second(1), action(Author::Person, ToldAct::Crash(NodeId(1))));
     for sum in 1..=5_000 {
         teller.add(second(5 * sum), Record::Load(505, u32::from(sum >= 4_000)));
         teller.tell_before(second(5 * sum + 1));
@@ -60,7 +60,7 @@ fn routine_pushes_no_episode_of_the_person_out_of_the_story_or_a_link() {
                 Author::Script
             };
             clicks.extend((author == Author::Person).then_some(at));
-            teller.add(at, action(author, Act::FireTimer(NodeId(1))));
+            teller.add(at, action(author, ToldAct::FireTimer(NodeId(1))));
             teller.add(at + Duration(dice.below(900_000)), Record::Load(505, 0));
         }
         teller.tell_before(second(1_500));
@@ -104,7 +104,7 @@ fn under_load_the_live_run_its_file_and_its_links_tell_the_same() {
             if step % 25 == 15 {
                 // An election without an episode of its cause also begins between two sums.
                 stage.author = if step == 15 { Author::Person } else { Author::Page };
-                stage.act(stage.cluster.leader().map(|leader| Act::Crash(leader.id)));
+                stage.act(stage.cluster.leader().map(|leader| ToldAct::Crash(leader.id)));
             }
         }
         stage.run(Duration::from_millis(100));

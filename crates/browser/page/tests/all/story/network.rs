@@ -3,7 +3,7 @@
 use page::state::settings::Settings;
 use raft_core::{Duration, Features, Instant};
 use sim::{Fault, FaultSpec};
-use story::{Act, Claim, Headline, Suggestion, headline};
+use story::{Claim, Headline, Suggestion, ToldAct, headline};
 
 use super::golden::{calm, follow};
 use super::reading::last_action;
@@ -28,7 +28,7 @@ fn with_delay(ms: u64, test: impl Fn(&mut Stage, u64)) {
             delay_ms: ms as f64,
             ..Settings::default()
         };
-        stage.act([Act::Set(settings.as_told()[0])]);
+        stage.act([ToldAct::Set(settings.as_told()[0])]);
         await_ending(stage);
         test(stage, seed);
         assert_eq!(stage.errors, [""; 0], "seed {seed}");

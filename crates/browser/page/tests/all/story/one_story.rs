@@ -15,7 +15,7 @@ use story::cluster::Cluster;
 use story::journal::{Author, QueueName, Record};
 use story::requests::{EpisodeRequest, Offer, Passage, Still};
 use story::what_if::Kind;
-use story::{Act, Episode, Setting, headline};
+use story::{Episode, Setting, ToldAct, headline};
 use trace::UserAction;
 use trace::tape::NodeSegment;
 
@@ -48,7 +48,7 @@ pub(super) fn click(stage: &mut Stage, dice: &mut Dice) {
     let (qid, item) = (QueueId(1 + dice.below(2)), dice.pick(&[42, 42, 7]).unwrap());
     stage.beside = dice.node(&stage.cluster, |_| true);
     let acts = match dice.below(16) {
-        0..=3 => vec![Act::Call(Operation::Write(Write::Push { qid, item }))],
+        0..=3 => vec![ToldAct::Call(Operation::Write(Write::Push { qid, item }))],
         4 => split(
             &stage.cluster,
             &Vec::from_iter(stage.cluster.members().into_iter().filter(|_| dice.below(2) == 0)),
@@ -59,18 +59,19 @@ pub(super) fn click(stage: &mut Stage, dice: &mut Dice) {
                 ..Settings::default()
             };
             set_network(stage, &settings);
-            vec![Act::Set(settings.as_told()[0])]
+            vec![ToldAct::Set(settings.as_told()[0])]
         }
         6 => {
             stage.set_features(Features::default().with(Feature::PreVote, dice.below(2) == 0));
             stage
                 .live
                 .take(stage.page_now(), StoryInput::Record(Record::Queue(QueueName::Id(qid))));
-            vec![Act::Set(Setting::Extensions)]
+            vec![ToldAct::Set(Setting::Extensions)]
         }
         _ => dice.gesture(&stage.cluster).unwrap_or_default(),
     };
-    let is_script = matches!(acts[..], [Act::Call(_)]) && item == 7 && stage.live.admits_script_call(stage.page_now());
+    let is_script =
+        matches!(acts[..], [ToldAct::Call(_)]) && item == 7 && stage.live.admits_script_call(stage.page_now());
     if is_script {
         (stage.author, stage.beside) = (Author::Script, None);
     }
@@ -172,7 +173,7 @@ pub(super) fn begin_visit(stage: &mut Stage) -> Vec<NodeSegment> {
     set_network(stage, &Settings::default());
     for label in [7, 8].map(Label) {
         stage.run(REST);
-        stage.act([Act::Call(Operation::Write(Write::CreateQueue { label }))]);
+        stage.act([ToldAct::Call(Operation::Write(Write::CreateQueue { label }))]);
     }
     founding
 }
@@ -196,7 +197,7 @@ pub(super) fn check_file_and_links(
         .live
         .journal
         .actions(Instant::NEVER)
-        .filter(|(_, action)| action.author == Author::Person && !matches!(action.acts[0], Act::Start(_)))
+        .filter(|(_, action)| action.author == Author::Person && !matches!(action.acts[0], ToldAct::Start(_)))
     {
         assert!(
             all.iter().any(|it| it.began == at && !it.sentences.is_empty()),

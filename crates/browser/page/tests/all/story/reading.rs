@@ -2,7 +2,7 @@
 
 use ftqueue::{Operation, QueueId, Write};
 use raft_core::{Duration, Features, Instant, NodeId};
-use story::{Act, Claim, Detour, Episode, Place, Reader, Sentence, Story, Suggestion, Tempo};
+use story::{Claim, Detour, Episode, Place, Reader, Sentence, Story, Suggestion, Tempo, ToldAct};
 
 use super::golden::{calm, follow};
 use super::slow_motion::REST;
@@ -21,9 +21,9 @@ pub(super) fn with_an_item(seeds: u64, mut test: impl FnMut(&mut Stage, u64)) {
     }
 }
 
-pub(super) fn push(item: i64) -> [Act; 1] {
+pub(super) fn push(item: i64) -> [ToldAct; 1] {
     let qid = QueueId(1);
-    [Act::Call(Operation::Write(Write::Push { qid, item }))]
+    [ToldAct::Call(Operation::Write(Write::Push { qid, item }))]
 }
 
 fn crash_leader(stage: &mut Stage) {
@@ -150,10 +150,10 @@ fn a_push_that_commits_after_the_majority_is_lost_is_told_first_and_with_its_rea
     with_an_item(20, |stage, seed| {
         let leader = stage.cluster.leader().unwrap().id;
         let followers: Vec<NodeId> = (1..=5).map(NodeId).filter(|id| *id != leader).collect();
-        stage.act([Act::Crash(followers[0]), Act::Crash(followers[1])]);
+        stage.act([ToldAct::Crash(followers[0]), ToldAct::Crash(followers[1])]);
         stage.act(push(7));
         stage.run(Duration::from_millis(5 + seed));
-        stage.act([Act::Crash(followers[2])]);
+        stage.act([ToldAct::Crash(followers[2])]);
         stage.run(REST);
         let episode = stage.story().episodes().last().unwrap();
         let claims: Vec<&Claim> = episode.sentences.iter().map(|told| &told.claim).collect();

@@ -7,7 +7,7 @@ use page::state::settings::Settings;
 use page::state::stage::pace::Pacer;
 use raft_core::{Duration, Features, Instant};
 use story::message_words::{Meaning, meaning};
-use story::{Act, Suggestion};
+use story::{Suggestion, ToldAct};
 
 use super::golden::{calm, follow};
 use super::stage::{Sight, Stage};
@@ -23,7 +23,7 @@ struct Watched {
     messages: Vec<(String, f64)>,
 }
 
-fn watch(stage: &mut Stage, action: Act) -> Watched {
+fn watch(stage: &mut Stage, action: ToldAct) -> Watched {
     stage.act([action]);
     let mut pacer = Pacer::new(&Settings::default(), stage.world.now(), 0.0, false);
     let (mut instants, mut messages) = (Vec::<Instant>::new(), BTreeMap::new());
@@ -66,15 +66,15 @@ fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
         scenario.settings.seed = seed;
         let mut stage = Stage::new(&scenario, Sight::default());
         stage.run(REST);
-        stage.act([Act::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
+        stage.act([ToldAct::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
         // The actions come at every phase of the heartbeats.
         let rest = Duration(REST.0 + seed * 250);
         stage.run(rest);
         let (qid, item) = (QueueId(1), 42);
-        let push = watch(&mut stage, Act::Call(Operation::Write(Write::Push { qid, item })));
+        let push = watch(&mut stage, ToldAct::Call(Operation::Write(Write::Push { qid, item })));
         stage.run(rest);
         let leader = stage.cluster.leader().unwrap().id;
-        let election = watch(&mut stage, Act::Crash(leader));
+        let election = watch(&mut stage, ToldAct::Crash(leader));
         let shows = |watched: &Watched, words: &[&str]| {
             let is_shown = |word: &&str| watched.messages.iter().any(|(shown, _)| shown == word);
             assert!(words.iter().all(is_shown), "seed {seed}: {:?}", watched.messages);
@@ -109,7 +109,7 @@ fn no_wave_of_messages_passes_without_a_still_however_late_the_page_looks() {
         follow(&mut stage, &Suggestion::Push);
         stage.run(Duration(REST.0 + seed * 500));
         let (qid, item) = (QueueId(1), 7);
-        stage.act([Act::Call(Operation::Write(Write::Push { qid, item }))]);
+        stage.act([ToldAct::Call(Operation::Write(Write::Push { qid, item }))]);
         let mut now = stage.world.now();
         if seed % 2 == 1 {
             stage.run(Duration::from_millis(2));
@@ -155,7 +155,7 @@ fn a_push_survives_the_crash_of_its_leader_in_every_election() {
         stage.run(REST);
         follow(&mut stage, &Suggestion::Push);
         let crash_leader = |stage: &mut Stage| {
-            watch(stage, Act::Crash(stage.cluster.leader().unwrap().id));
+            watch(stage, ToldAct::Crash(stage.cluster.leader().unwrap().id));
             stage.run(REST);
             let episode = stage
                 .story()
@@ -173,7 +173,7 @@ fn a_push_survives_the_crash_of_its_leader_in_every_election() {
             "seed {seed}: {story}"
         );
         let (qid, item) = (QueueId(1), 7);
-        stage.act([Act::Call(Operation::Write(Write::Push { qid, item }))]);
+        stage.act([ToldAct::Call(Operation::Write(Write::Push { qid, item }))]);
         // From before the leader has the entry until just before the first answer of a follower.
         stage.run(Duration(seed * 70));
         let story = crash_leader(&mut stage);
@@ -208,14 +208,14 @@ fn the_story_waits_for_stretched_timers() {
         for _ in 0..12 {
             // Just too short for a timeout.
             let held_up = Duration::from_millis(9 * u64::from(stretch(&stage)));
-            stage.act([Act::SetPaused(leader, true)]);
+            stage.act([ToldAct::SetPaused(leader, true)]);
             stage.run(held_up);
-            stage.act([Act::SetPaused(leader, false)]);
+            stage.act([ToldAct::SetPaused(leader, false)]);
             stage.run(Duration::from_millis(140));
         }
         assert!(stretch(&stage) >= 80, "seed {seed}");
 
-        let seconds = watch(&mut stage, Act::Crash(leader)).seconds;
+        let seconds = watch(&mut stage, ToldAct::Crash(leader)).seconds;
         assert!(seconds <= 10.0, "seed {seed}: {seconds} s");
         let episode = stage.story().episodes().iter().rfind(|it| !it.heading.is_empty());
         let sentences: Vec<String> = episode

@@ -9,8 +9,8 @@ use page::state::stage::live_story::{LiveStory, Restart, StoryInput};
 use raft_core::{Duration, Features, Instant, NodeId, Options, Timing};
 use sim::{FaultSpec, Scenario, World};
 use story::cluster::Cluster;
-use story::journal::{Action, ActionId, Author, Record, Setup};
-use story::{Act, Story};
+use story::journal::{ActionId, Author, JournalAction, Record, Setup};
+use story::{Story, ToldAct};
 use trace::{CallNumber, ClientEvent, RunEventKind, SimulatedFault, UserAction};
 
 use super::diary::{Called, Diary};
@@ -144,7 +144,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Carries out the acts of one click, and lets its instant end.
-    pub(super) fn act(&mut self, acts: impl IntoIterator<Item = Act>) {
+    pub(super) fn act(&mut self, acts: impl IntoIterator<Item = ToldAct>) {
         // As on the page, a click has an instant of its own.
         if self.page_now() == self.witnessed {
             self.run(Duration(1));
@@ -153,12 +153,12 @@ impl<'a> Stage<'a> {
         let acts = Vec::from_iter(acts);
         acts.iter().for_each(|act| self.carry_out(act.clone()));
         for act in acts {
-            if let Act::Start(id) | Act::SetPaused(id, _) | Act::FireTimer(id) = act
+            if let ToldAct::Start(id) | ToldAct::SetPaused(id, _) | ToldAct::FireTimer(id) = act
                 && self.diary.truth.present(id).is_none()
             {
                 // The node refuses to start, or a planned fault crashes it in its next step.
                 self.live
-                    .take(self.page_now(), StoryInput::Act(Author::Page, Act::Crash(id)));
+                    .take(self.page_now(), StoryInput::Act(Author::Page, ToldAct::Crash(id)));
             }
         }
         self.live.end_gesture();
@@ -166,42 +166,42 @@ impl<'a> Stage<'a> {
     }
 
     /// Writes an act into the journal, and carries it out. Skips a call if no client is free.
-    pub(super) fn carry_out(&mut self, action: Act) {
+    pub(super) fn carry_out(&mut self, action: ToldAct) {
         let now = self.world.now();
-        let beside = self.beside.filter(|_| matches!(action, Act::Call(_)));
+        let beside = self.beside.filter(|_| matches!(action, ToldAct::Call(_)));
         let id = match action {
-            Act::Call(_) if !self.has_free_client() => return,
-            Act::Recover => {
+            ToldAct::Call(_) if !self.has_free_client() => return,
+            ToldAct::Recover => {
                 self.start_anew(now, Restart::Recovery);
                 ActionId(0)
             }
             _ => self.live.act(
                 self.page_now(),
-                Action {
+                JournalAction {
                     beside,
-                    ..Action::new(ActionId(0), self.author, action.clone())
+                    ..JournalAction::new(ActionId(0), self.author, action.clone())
                 },
             ),
         };
         (self.changed, self.acted_on) = (now, action.node());
         let user_action = match action.clone() {
-            Act::Recover => UserAction::Recover,
-            Act::Crash(id) if self.sight.in_memory => UserAction::Wipe(id),
-            Act::Crash(id) => UserAction::Crash(id),
-            Act::Start(id) => UserAction::Start(id),
-            Act::Wipe(id) => UserAction::Wipe(id),
-            Act::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
-            Act::FireTimer(id) => UserAction::FireTimer(id),
-            Act::Link { from, to, cut } => self.set_link(from, to, cut),
-            Act::Message(message, to, action) => UserAction::AlterMessage { to, message, action },
-            Act::GiveUp => UserAction::Simulate(SimulatedFault::GiveUp),
+            ToldAct::Recover => UserAction::Recover,
+            ToldAct::Crash(id) if self.sight.in_memory => UserAction::Wipe(id),
+            ToldAct::Crash(id) => UserAction::Crash(id),
+            ToldAct::Start(id) => UserAction::Start(id),
+            ToldAct::Wipe(id) => UserAction::Wipe(id),
+            ToldAct::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
+            ToldAct::FireTimer(id) => UserAction::FireTimer(id),
+            ToldAct::Link { from, to, cut } => self.set_link(from, to, cut),
+            ToldAct::Message(message, to, action) => UserAction::AlterMessage { to, message, action },
+            ToldAct::GiveUp => UserAction::Simulate(SimulatedFault::GiveUp),
             // The faults of the scenario change the network, and `set_timing` the timers.
-            Act::Set(setting) => return self.diary.settings.push(setting),
-            Act::Admin(request) => {
+            ToldAct::Set(setting) => return self.diary.settings.push(setting),
+            ToldAct::Admin(request) => {
                 self.diary.request = Some(request.clone());
                 UserAction::Admin(request)
             }
-            Act::Call(operation) => {
+            ToldAct::Call(operation) => {
                 self.submitting = Some(id);
                 self.diary.calls.push(Called {
                     id,
@@ -220,7 +220,7 @@ impl<'a> Stage<'a> {
         let _ = self.world.act(&user_action);
         self.collect(true);
         self.acted_on = None;
-        if let Act::Wipe(id) = action {
+        if let ToldAct::Wipe(id) = action {
             self.cluster.forget(id);
         }
     }
@@ -415,10 +415,10 @@ impl<'a> Stage<'a> {
         let (page_now, present) = (self.page_now(), self.diary.truth.present(id));
         let by_fault = match (before, present) {
             _ if self.acted_on == Some(id) => None,
-            (Some(_), None) => Some(Act::Crash(id)),
-            (None, Some(_)) => Some(Act::Start(id)),
+            (Some(_), None) => Some(ToldAct::Crash(id)),
+            (None, Some(_)) => Some(ToldAct::Start(id)),
             (Some(before), Some(state)) if before.status.paused != state.status.paused => {
-                Some(Act::SetPaused(id, state.status.paused))
+                Some(ToldAct::SetPaused(id, state.status.paused))
             }
             _ => None,
         };
@@ -619,29 +619,31 @@ pub(super) fn kind(value: &dyn std::fmt::Debug) -> String {
 }
 
 /// Returns the actions that cut all links of a node.
-pub(super) fn isolation(cluster: &Cluster, id: NodeId) -> Vec<Act> {
+pub(super) fn isolation(cluster: &Cluster, id: NodeId) -> Vec<ToldAct> {
     let peers = cluster.members().into_iter().filter(|peer| *peer != id);
     let directions = peers.flat_map(|peer| [(id, peer), (peer, id)]);
-    directions.map(|(from, to)| Act::Link { from, to, cut: true }).collect()
+    directions
+        .map(|(from, to)| ToldAct::Link { from, to, cut: true })
+        .collect()
 }
 
 /// Returns the actions that cut these nodes off from all others.
-pub(super) fn split(cluster: &Cluster, side: &[NodeId]) -> Vec<Act> {
+pub(super) fn split(cluster: &Cluster, side: &[NodeId]) -> Vec<ToldAct> {
     let all = side.iter().flat_map(|id| isolation(cluster, *id));
-    all.filter(|action| matches!(action, Act::Link { from, to, .. } if side.contains(from) != side.contains(to)))
+    all.filter(|action| matches!(action, ToldAct::Link { from, to, .. } if side.contains(from) != side.contains(to)))
         .collect()
 }
 
 /// Returns the actions that repair all links.
-pub(super) fn repair(cluster: &Cluster) -> Vec<Act> {
+pub(super) fn repair(cluster: &Cluster) -> Vec<ToldAct> {
     let cuts = cluster
         .nodes()
         .flat_map(|node| node.cut.iter().map(|to| (node.id, *to)));
-    cuts.map(|(from, to)| Act::Link { from, to, cut: false }).collect()
+    cuts.map(|(from, to)| ToldAct::Link { from, to, cut: false }).collect()
 }
 
 /// Returns the actions that start all members that are down.
-pub(super) fn start_all(cluster: &Cluster) -> Vec<Act> {
+pub(super) fn start_all(cluster: &Cluster) -> Vec<ToldAct> {
     let down = cluster.members_only().filter(|node| !node.runs());
-    down.map(|node| Act::Start(node.id)).collect()
+    down.map(|node| ToldAct::Start(node.id)).collect()
 }

@@ -10,7 +10,7 @@ use raft_core::{Duration, Features, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 use story::journal::Record;
-use story::{Act, Claim, Sentence};
+use story::{Claim, Sentence, ToldAct};
 use trace::tape::NodeSegment;
 
 use super::golden::calm;
@@ -35,7 +35,7 @@ fn prepare(stage: &mut Stage) -> Vec<NodeSegment> {
     };
     for write in [create, push] {
         stage.run(REST);
-        stage.act([Act::Call(Operation::Write(write))]);
+        stage.act([ToldAct::Call(Operation::Write(write))]);
     }
     stage.run(REST);
     founding
@@ -45,7 +45,7 @@ fn prepare(stage: &mut Stage) -> Vec<NodeSegment> {
 fn recorded(stage: &mut Stage, founding: Vec<NodeSegment>, delay: Duration) -> Tab {
     let mut tab = Tab::watching(&[founding, stage.world.take_segments()], 0);
     for (at, record) in stage.live.take_unsent() {
-        let is_fault = |act: &Act| matches!(act, Act::Crash(_) | Act::SetPaused(..) | Act::Link { .. });
+        let is_fault = |act: &ToldAct| matches!(act, ToldAct::Crash(_) | ToldAct::SetPaused(..) | ToldAct::Link { .. });
         if matches!(&record, Record::Action(action) if is_fault(&action.acts[0])) {
             tab.write(at + delay, record);
         } else {
@@ -119,7 +119,7 @@ fn a_lost_majority_names_each_crash_although_the_tape_has_the_last_one_later() {
     let founding = prepare(&mut stage);
     let crashed = [1, 2, 3].map(NodeId);
     for id in crashed {
-        stage.act([Act::Crash(id)]);
+        stage.act([ToldAct::Crash(id)]);
         stage.run(REST);
     }
     let told = sentences(stage.story().episodes());

@@ -3,7 +3,7 @@
 use node::Node;
 use page_protocol::Resumed;
 use raft_core::{Instant, NodeId, Options};
-use story::Act;
+use story::ToldAct;
 use trace::tape::ClusterAt;
 
 use super::Recording;
@@ -54,7 +54,7 @@ pub(super) fn nodes_as_shown(run: &Run, at: Instant) -> ClusterAt {
     let mut moment = run.checked_run.tape.cluster_at(at);
     let under_way = run.acts_under_way(at);
     for (id, node) in &mut moment.nodes {
-        if under_way.contains(&&Act::Crash(*id)) {
+        if under_way.contains(&&ToldAct::Crash(*id)) {
             *node = None;
         }
     }
@@ -62,10 +62,10 @@ pub(super) fn nodes_as_shown(run: &Run, at: Instant) -> ClusterAt {
 }
 
 /// Applies a pause or a change of a link to a member.
-fn complete(member: &mut Resumed, act: &Act) {
+fn complete(member: &mut Resumed, act: &ToldAct) {
     match *act {
-        Act::SetPaused(id, true) if id == member.id => member.paused = member.runs,
-        Act::Link { from, to, cut } if from == member.id => {
+        ToldAct::SetPaused(id, true) if id == member.id => member.paused = member.runs,
+        ToldAct::Link { from, to, cut } if from == member.id => {
             member.cut.retain(|peer| *peer != to);
             member.cut.extend(cut.then_some(to));
             member.cut.sort_unstable();

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use node::record::Step;
 use node::{Epoch, Node, NodeInput};
 use raft_core::{Duration, Instant, NodeId};
-use story::journal::{Act, Action, ActionId, Author, Entry, Journal, Record};
+use story::journal::{ActionId, Author, Entry, Journal, JournalAction, Record, ToldAct};
 use trace::tape::{NodeSegment, Origin, TapeSegment};
 
 use super::calls::{Caller, Calls};
@@ -21,7 +21,7 @@ const GESTURE_SPREAD: Duration = Duration::from_millis(20);
 
 /// What the input of a node shows.
 enum Sign {
-    Act(Act),
+    Act(ToldAct),
     /// The receiver's view of a link. It counts while the sender is down.
     Inbound(NodeId, NodeId, bool),
     Epoch(Epoch),
@@ -42,7 +42,7 @@ impl Run {
                     let id = ActionId(2 * FIRST_ID + count);
                     entries.push((
                         at,
-                        Record::Action(Action::new(id, Author::Script, Act::Call(operation.clone()))),
+                        Record::Action(JournalAction::new(id, Author::Script, ToldAct::Call(operation.clone()))),
                     ));
                     Caller::Told(id)
                 }
@@ -62,7 +62,7 @@ impl Run {
         for (at, sign) in self.signs(from, until) {
             let act = match sign {
                 Sign::Act(act) => act,
-                Sign::Inbound(from, to, cut) if !running.contains_key(&from) => Act::Link { from, to, cut },
+                Sign::Inbound(from, to, cut) if !running.contains_key(&from) => ToldAct::Link { from, to, cut },
                 Sign::Inbound(..) => continue,
                 Sign::Epoch(new) => {
                     entries.extend(
@@ -75,21 +75,21 @@ impl Run {
                 }
             };
             let is_change = match act {
-                Act::Start(id) => {
+                ToldAct::Start(id) => {
                     running.insert(id, false);
                     true
                 }
-                Act::Crash(id) => running.remove(&id).is_some(),
-                Act::SetPaused(id, paused) => running
+                ToldAct::Crash(id) => running.remove(&id).is_some(),
+                ToldAct::SetPaused(id, paused) => running
                     .get_mut(&id)
                     .is_some_and(|was| std::mem::replace(was, paused) != paused),
-                Act::Link { from, to, cut: true } => cuts.insert((from, to)),
-                Act::Link { from, to, cut: false } => cuts.remove(&(from, to)),
+                ToldAct::Link { from, to, cut: true } => cuts.insert((from, to)),
+                ToldAct::Link { from, to, cut: false } => cuts.remove(&(from, to)),
                 _ => true,
             };
             if is_change && at > from {
                 let id = ActionId(FIRST_ID + entries.len() as u32);
-                entries.push((at, Record::Action(Action::new(id, Author::Script, act))));
+                entries.push((at, Record::Action(JournalAction::new(id, Author::Script, act))));
             }
         }
         drop_stops_of_restarts(&mut entries);
@@ -121,8 +121,8 @@ impl Run {
                 } => {
                     signs.extend(Node::load(&state).iter().flat_map(signs_of_boot).map(|sign| (at, sign)));
                 }
-                TapeSegment::Ended { at } => signs.push((at, Sign::Act(Act::Crash(id)))),
-                TapeSegment::Down { at, starts_as: None } => signs.push((at, Sign::Act(Act::Wipe(id)))),
+                TapeSegment::Ended { at } => signs.push((at, Sign::Act(ToldAct::Crash(id)))),
+                TapeSegment::Down { at, starts_as: None } => signs.push((at, Sign::Act(ToldAct::Wipe(id)))),
                 TapeSegment::Steps(steps) => {
                     instants.extend(steps.iter().filter_map(Step::at).filter(|_| self.scenario.is_some()));
                     signs.extend(steps.iter().filter_map(|step| sign_of_step(id, step)));
@@ -132,7 +132,7 @@ impl Run {
         }
         if let Some(cuts) = &self.scenario_cuts {
             // The nodes of a scenario have perfect links, because its network cuts them.
-            signs.retain(|(_, sign)| !matches!(sign, Sign::Inbound(..) | Sign::Act(Act::Link { .. })));
+            signs.retain(|(_, sign)| !matches!(sign, Sign::Inbound(..) | Sign::Act(ToldAct::Link { .. })));
             for from in self.checked_run.tape.members() {
                 let mut before = BTreeSet::new();
                 for &at in &instants {
@@ -140,7 +140,7 @@ impl Run {
                     signs.extend(now.symmetric_difference(&before).map(|&to| {
                         (
                             at,
-                            Sign::Act(Act::Link {
+                            Sign::Act(ToldAct::Link {
                                 from,
                                 to,
                                 cut: now.contains(&to),
@@ -154,21 +154,21 @@ impl Run {
         signs.extend(
             self.requests
                 .iter()
-                .map(|made| (made.at, Sign::Act(Act::Admin(made.request.clone())))),
+                .map(|made| (made.at, Sign::Act(ToldAct::Admin(made.request.clone())))),
         );
-        signs.sort_by_key(|(at, sign)| (*at, matches!(sign, Sign::Inbound(..) | Sign::Act(Act::Link { .. }))));
+        signs.sort_by_key(|(at, sign)| (*at, matches!(sign, Sign::Inbound(..) | Sign::Act(ToldAct::Link { .. }))));
         signs
     }
 }
 
 fn signs_of_boot(node: &Node) -> Vec<Sign> {
     let id = node.view().id;
-    let links = node.links().map(|(to, link)| Act::Link {
+    let links = node.links().map(|(to, link)| ToldAct::Link {
         from: id,
         to,
         cut: link.cut,
     });
-    let acts = [Act::Start(id), Act::SetPaused(id, node.is_paused())]
+    let acts = [ToldAct::Start(id), ToldAct::SetPaused(id, node.is_paused())]
         .into_iter()
         .chain(links)
         .map(Sign::Act);
@@ -182,9 +182,9 @@ fn signs_of_boot(node: &Node) -> Vec<Sign> {
 fn sign_of_step(id: NodeId, step: &Step) -> Option<(Instant, Sign)> {
     let Step::Take(at, input) = step else { return None };
     let sign = match *input {
-        NodeInput::SetPaused(paused) => Sign::Act(Act::SetPaused(id, paused)),
-        NodeInput::FireTimer => Sign::Act(Act::FireTimer(id)),
-        NodeInput::SetLink { peer, settings } => Sign::Act(Act::Link {
+        NodeInput::SetPaused(paused) => Sign::Act(ToldAct::SetPaused(id, paused)),
+        NodeInput::FireTimer => Sign::Act(ToldAct::FireTimer(id)),
+        NodeInput::SetLink { peer, settings } => Sign::Act(ToldAct::Link {
             from: id,
             to: peer,
             cut: settings.cut,

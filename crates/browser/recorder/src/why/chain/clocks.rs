@@ -2,7 +2,7 @@
 
 use node::Node;
 use raft_core::{Duration, Instant, NodeId};
-use story::journal::{Act, just_before};
+use story::journal::{ToldAct, just_before};
 
 use super::Chain;
 use crate::why::past::Since;
@@ -43,22 +43,22 @@ impl Chain<'_> {
     }
 
     /// Returns when an act has taken effect in a node, if it begins or ends a fault there.
-    fn effect_of(&self, act: &Act, acted: Instant) -> Option<Instant> {
+    fn effect_of(&self, act: &ToldAct, acted: Instant) -> Option<Instant> {
         match *act {
-            Act::Crash(id) | Act::Wipe(id) => self.stop_near(id, acted),
-            Act::SetPaused(id, is_paused) => self.change_near(id, acted, |node| node.is_paused() == is_paused),
-            Act::Link { from, to, cut } => {
+            ToldAct::Crash(id) | ToldAct::Wipe(id) => self.stop_near(id, acted),
+            ToldAct::SetPaused(id, is_paused) => self.change_near(id, acted, |node| node.is_paused() == is_paused),
+            ToldAct::Link { from, to, cut } => {
                 self.change_near(from, acted, |node| node.cut_outbound().contains(&to) == cut)
             }
             // The story waits for the first report of a node that starts.
-            Act::Start(_) => None,
-            Act::Call(_)
-            | Act::Admin(_)
-            | Act::FireTimer(_)
-            | Act::Set(_)
-            | Act::Recover
-            | Act::Message(..)
-            | Act::GiveUp => None,
+            ToldAct::Start(_) => None,
+            ToldAct::Call(_)
+            | ToldAct::Admin(_)
+            | ToldAct::FireTimer(_)
+            | ToldAct::Set(_)
+            | ToldAct::Recover
+            | ToldAct::Message(..)
+            | ToldAct::GiveUp => None,
         }
     }
 
