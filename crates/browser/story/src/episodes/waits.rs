@@ -11,7 +11,7 @@ use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, shortage, steady_leader, team};
 use crate::members::goals;
 
-/// Older requests than these go untold. A request that a leader has lost in a crash never ends.
+/// Older requests than these go untold. A request that was cancelled before a leader had it never ends.
 const REQUESTS_MAX: usize = 32;
 
 /// The endings that the story owes. None of them keeps an episode open.

@@ -268,7 +268,9 @@ fn text(claim: &Claim) -> String {
             is_taken,
         } => {
             let name = name(operation);
-            if *is_taken {
+            if *count == 0 {
+                format!("“{name}” waits: no voter works on its side.")
+            } else if *is_taken {
                 format!("“{name}” waits: on its side, {count} of {all} is no majority.")
             } else {
                 format!("“{name}” finds no leader on its side: {count} of {all} nodes cannot elect one.")
