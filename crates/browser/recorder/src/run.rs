@@ -68,8 +68,8 @@ pub(crate) struct Run {
     pub(crate) is_own: bool,
     /// Whether a person has acted in it during this visit.
     pub(crate) is_acted_on: bool,
-    /// Whether a person has changed the name with which it was opened.
-    pub(crate) is_renamed: bool,
+    /// Its end at the time when a person changed the name with which it was opened.
+    pub(crate) renamed_at: Option<Instant>,
     /// The journal that a page has written. A branch derives its own, and that of any other run is guessed.
     pub(crate) journal: Option<Journal>,
     /// The run that it continues from, and at which instant.
@@ -163,7 +163,7 @@ impl Run {
             name,
             is_own: false,
             is_acted_on: false,
-            is_renamed: false,
+            renamed_at: None,
             journal: None,
             branched_from: None,
             checked_run: CheckedRun::new(members, bytes_max),

@@ -1,7 +1,7 @@
 //! Saves branches, notes and opened runs for the next visit of the page, and restores them.
 //!
 //! The recorder saves them to the cluster's directory whenever they change, up to [`VISIT_BYTES_MAX`]: `run_file/visit.rs` has the format. Of
-//! the live run, it saves the part around branches and notes. Nothing is written before the runs of the last visit are restored, so they
+//! the live run, it saves the part around branches, notes and a new name. Nothing is written before the runs of the last visit are restored, so they
 //! cannot be overwritten.
 //!
 //! Only a person deletes a saved run. One that cannot be restored stays in the file, and a new one that does not fit gets a notice.

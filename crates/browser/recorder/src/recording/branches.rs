@@ -231,7 +231,7 @@ impl Recording {
             && !name.trim().is_empty()
         {
             run.name = cut(name.trim());
-            run.is_renamed = true;
+            run.renamed_at = Some(run.end());
             self.view.is_stale = true;
         }
     }

@@ -222,7 +222,7 @@ fn whatever_a_person_has_added_comes_back_after_each_reload() {
                     0..=2 => drop(browser.branch(LIVE)),
                     3 => drop(browser.branch(run)),
                     4 | 5 => browser.note(run),
-                    6 if run != LIVE => browser.rename(run),
+                    6 => browser.rename(run),
                     7 if run != LIVE => browser.wants(Request::Delete(run)),
                     8 => browser.send(ToRecorder::OpenFile {
                         name: "run.ftqr".to_owned(),
@@ -234,6 +234,14 @@ fn whatever_a_person_has_added_comes_back_after_each_reload() {
             browser.assert_reload_keeps_all();
         }
     }
+}
+
+#[test]
+fn a_live_run_with_only_a_name_comes_back() {
+    let mut browser = Browser::new();
+    browser.rename(LIVE);
+    browser.assert_reload_keeps_all();
+    assert_eq!(browser.texts().len(), 1);
 }
 
 #[test]

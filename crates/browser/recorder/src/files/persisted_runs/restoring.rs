@@ -148,7 +148,7 @@ fn take_names_and_notes(recording: &mut Recording, root: RunId, copies: Vec<Run>
             run.notes.extend(copy.notes);
             if copy.name != run.name && copy.name != LIVE_NAME {
                 run.name = copy.name;
-                run.is_renamed = true;
+                run.renamed_at = Some(run.end());
             }
         }
     }

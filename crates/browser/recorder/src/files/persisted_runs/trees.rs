@@ -18,7 +18,7 @@ pub(super) struct Tree {
     pub(super) root: RunId,
     /// The first and the last saved instant of the root.
     pub(super) ends: [Instant; 2],
-    /// The instants of the root at which it has a note or a branch.
+    /// The instants of the root at which it has a note or a branch, or got its name.
     pub(super) used: BTreeSet<Instant>,
     pub(super) runs: Vec<SavedState>,
 }
@@ -56,7 +56,7 @@ pub(super) fn with_branches<'a>(recording: &'a Recording, root: &'a Run) -> Vec<
     tree
 }
 
-/// Returns everything that has to be saved. The live run is included only if it has branches or notes.
+/// Returns everything that has to be saved. The live run is included only if it has branches, notes or a name of its own.
 pub(super) fn trees_of(recording: &Recording, lesson_start: Option<RunId>) -> Vec<Tree> {
     let mut roots: Vec<&Run> = recording.runs.values().collect();
     roots.retain(|run| is_root(recording, run) && Some(run.id) != lesson_start);
@@ -69,7 +69,7 @@ fn tree_of(recording: &Recording, root: &Run) -> Option<Tree> {
     let runs = with_branches(recording, root);
     // A person who only watches the link to an episode has nothing to save.
     let is_only_watched =
-        |run: &&Run| run.linked.is_some() && !run.is_acted_on && !run.is_renamed && run.notes.is_empty();
+        |run: &&Run| run.linked.is_some() && !run.is_acted_on && run.renamed_at.is_none() && run.notes.is_empty();
     if runs.iter().all(is_only_watched) {
         return None;
     }
@@ -77,9 +77,10 @@ fn tree_of(recording: &Recording, root: &Run) -> Option<Tree> {
         .iter()
         .filter_map(|run| run.branched_from)
         .filter(|(parent, _)| *parent == root.id);
-    let used: BTreeSet<Instant> = root.notes.keys().copied().chain(forks.map(|(_, at)| at)).collect();
+    let mut used: BTreeSet<Instant> = root.notes.keys().copied().chain(forks.map(|(_, at)| at)).collect();
     let mut ends = [Instant(0), Instant::NEVER];
     if root.id == LIVE {
+        used.extend(root.renamed_at);
         ends = [
             Instant(used.first()?.0.saturating_sub(BEFORE_US)),
             Instant(used.last()?.0.saturating_add(BEHIND_US)).min(recording.end_of(root)),
