@@ -302,8 +302,6 @@ pub enum FromRecorder {
     },
     /// Answers [`Request::PlayChanges`].
     Route(Route),
-    /// A notice about one run. It ends when the page leaves this run.
-    NoticeAbout(RunId, String),
 }
 
 /// How a member continues after a rollback.

@@ -75,8 +75,6 @@ pub struct Recording {
     pub(crate) next_run: u32,
     /// Deleted runs that can be restored, oldest deletion first.
     pub(crate) deleted: Vec<deleted_runs::Deleted>,
-    /// Whether a notice has said what a branch is.
-    has_explained_branches: bool,
     /// Whether a notice has said that few more runs fit, and that is still so.
     has_warned_of_limit: bool,
     /// The memory limit of the live run, in bytes.
@@ -117,7 +115,6 @@ impl Recording {
             runs: BTreeMap::from([(LIVE, live)]),
             next_run: 1,
             deleted: Vec::new(),
-            has_explained_branches: false,
             has_warned_of_limit: false,
             bytes_max,
             judgements: 0,

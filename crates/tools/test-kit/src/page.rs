@@ -214,7 +214,7 @@ pub fn status(shown: &Shown, id: usize) -> &Status {
 
 pub fn notices(said: &[FromRecorder]) -> Vec<&str> {
     let notices = said.iter().filter_map(|message| match message {
-        FromRecorder::Notice(text) | FromRecorder::NoticeAbout(_, text) => Some(text.as_str()),
+        FromRecorder::Notice(text) => Some(text.as_str()),
         _ => None,
     });
     notices.collect()

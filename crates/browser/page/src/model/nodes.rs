@@ -69,9 +69,9 @@ impl Model {
         };
         let text = self.mark_crashed(id, Some(why));
         self.show_notice(Notice {
+            text: format!("{text}. {advice}"),
             is_of_live: true,
             offers_reload: matches!(remedy, Remedy::Reload),
-            ..Notice::plain(format!("{text}. {advice}"))
         });
         // Code that is missing or does not fit may belong to another build.
         self.effect(Effect::CheckForNewBuild);

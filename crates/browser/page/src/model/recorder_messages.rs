@@ -48,10 +48,6 @@ impl Model {
                 }
                 self.notify(text);
             }
-            FromRecorder::NoticeAbout(run, text) => self.show_notice(Notice {
-                run: Some(run),
-                ..Notice::plain(text)
-            }),
             FromRecorder::OtherVersion(text) => {
                 self.stop_awaiting_recorder();
                 self.give_up_shared_run();

@@ -98,7 +98,6 @@ impl Model {
             if !choices.has_acted {
                 self.shown.forget_choices();
             }
-            self.layout.notices.retain(|notice| notice.run != Some(run_before));
             self.story_changed();
         }
         self.check_chosen_sentence();

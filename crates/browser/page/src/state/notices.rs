@@ -1,7 +1,5 @@
 //! The notices that a person has not dismissed yet.
 
-use page_protocol::RunId;
-
 /// The most notices. Beyond this, the oldest are removed.
 const NOTICES_MAX: usize = 50;
 
@@ -14,8 +12,6 @@ pub struct Notice {
     pub is_of_live: bool,
     /// Whether a reload helps. Such a notice has a button for it.
     pub offers_reload: bool,
-    /// The run that it is about, if it ends when the page leaves this run.
-    pub run: Option<RunId>,
 }
 
 impl Notice {
@@ -25,7 +21,6 @@ impl Notice {
             text,
             is_of_live: false,
             offers_reload: false,
-            run: None,
         }
     }
 

@@ -90,16 +90,8 @@ impl Recording {
         if self.refuses_new_node(act) {
             return;
         }
-        // A lesson says by itself that the learner has left its run.
-        let is_in_lesson = filter.protects(self.view.run);
-        let next_run = self.next_run;
         self.act_in_branch(act, filter);
         self.report_refusal(act);
-        if self.next_run > next_run && !is_in_lesson && !self.has_explained_branches {
-            self.has_explained_branches = true;
-            let text = "An action in the past starts a branch. The original run stays as it was.";
-            self.out.push(FromRecorder::NoticeAbout(self.view.run, text.to_owned()));
-        }
     }
 
     fn act_in_branch(&mut self, act: &UserAction, filter: &mut dyn ActionFilter) {

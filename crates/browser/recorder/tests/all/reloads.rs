@@ -171,10 +171,10 @@ fn a_full_page_comes_back_and_says_how_many_runs_must_go() {
     let mut browser = Browser::new();
     browser.fill();
     assert_eq!(browser.texts().len(), 31);
-    let [first, near, full] = &browser.notices[..] else {
+    let [near, full] = &browser.notices[..] else {
         panic!("{:?}", browser.notices)
     };
-    assert!(first.contains("starts a branch") && near.contains("28 of at most 32"));
+    assert!(near.contains("28 of at most 32"));
     assert!(
         full.contains("There are 32 runs") && full.contains("Delete 1 "),
         "{full}"
