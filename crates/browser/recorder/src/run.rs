@@ -543,7 +543,7 @@ impl Run {
             .as_ref()
             .and_then(|judged| judged.violation.as_ref());
         let violated_at = violation.map_or(Instant(0), |violation| violation.at);
-        let reached = self.checked_run.tape.reached().max(self.left()).max(violated_at);
+        let reached = self.recorded_until().max(self.left()).max(violated_at);
         let reached = self.linked.as_ref().map_or(reached, |linked| linked.until);
         let end = self.branch.as_ref().map_or(reached, |branch| branch.world.now());
         self.hidden.as_ref().map_or(end, |(last, _)| end.min(*last))

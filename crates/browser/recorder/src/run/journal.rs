@@ -6,7 +6,7 @@ mod guess;
 use raft_core::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use story::journal::{ActionId, Author, Entry, Journal, JournalAction, Record, Setup, ToldAct, just_before};
-use trace::{Alteration, SimulatedFault, UserAction};
+use trace::{Alteration, ClientEvent, SimulatedFault, UserAction};
 
 use self::calls::{Caller, Calls};
 use super::{Branch, CHECKED_ON_TAPE, Run};
@@ -148,6 +148,21 @@ impl Run {
             journal.roll_back(at);
         }
         journal.add(at, record);
+    }
+
+    /// Returns the last recorded instant. A single node rests after it has answered, so its client gets the answer after its last step.
+    pub(super) fn recorded_until(&self) -> Instant {
+        let tape = &self.checked_run.tape;
+        let running = tape.members().filter(|id| tape.node(*id).is_some());
+        let Some(journal) = &self.journal else {
+            return tape.reached();
+        };
+        let later = &journal.entries()[journal.until(tape.reached()).len()..];
+        let is_answer = |(_, record): &&Entry| matches!(record, Record::Client(_, ClientEvent::Returned(_)));
+        match later.iter().rfind(is_answer) {
+            Some((at, _)) if running.count() == 1 => *at,
+            _ => tape.reached(),
+        }
     }
 
     /// Returns the acts that real nodes may not have carried out yet at an instant. Their clocks differ, and messages take time.
