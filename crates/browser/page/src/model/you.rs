@@ -13,7 +13,7 @@ use crate::state::stage::live_story::StoryInput;
 impl Model {
     /// Reports whether *You* can stand on one side of a cut. In a lesson other than a dare, calls reach all nodes.
     pub fn can_take_sides(&self) -> bool {
-        !self.shows_lesson() || self.shows_dare()
+        self.lesson().is_none() || self.shows_dare()
     }
 
     /// Returns the node beside which the person stands at the shown instant: the leader of their side, if it has one.
