@@ -82,7 +82,7 @@ impl Telling<'_> {
                     copies: tally.count,
                     all: tally.all,
                 };
-                self.draft(step.at, term, Rank::Detail, 1, claim);
+                self.draft(step.at.max(self.scene.began), term, Rank::Detail, 1, claim);
             }
         }
     }
@@ -91,7 +91,7 @@ impl Telling<'_> {
     fn first_step(&self, leader: &Node, index: LogIndex) -> Option<(Instant, bool)> {
         let mut steps = (self.news.steps.iter()).filter(|step| step.leader == leader.id);
         let step = steps.find(|step| (step.first..=step.last).contains(&index))?;
-        Some((step.at, step.copies.is_empty()))
+        Some((step.at.max(self.scene.began), step.copies.is_empty()))
     }
 
     /// Reports whether the episode's own call waits on a side without a majority.

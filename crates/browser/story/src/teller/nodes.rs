@@ -162,8 +162,10 @@ impl Teller {
         let is_due = known.map(essence) != Some(essence(&report.status))
             || report.events.iter().any(|(_, event)| may_be_told(event));
         let (mut sent, mut has_altered) = (Vec::new(), false);
-        for (_, event) in &report.events {
-            self.story.observe(id, now, event);
+        for (then, event) in &report.events {
+            // A busy node reports several steps at once, but its replay reports each.
+            let at = if is_step_of_entry(event) { now.min(*then) } else { now };
+            self.story.observe(id, at, event);
             match event {
                 NodeEvent::Sent { message, summary, .. } if self.story.has_open_episode() || Lanes::elects(summary) => {
                     sent.push(*message)
@@ -258,6 +260,13 @@ fn essence(status: &Status) -> impl PartialEq + use<> {
         status.commit_index,
         status.last_applied,
         status.is_rejoining,
+    )
+}
+
+fn is_step_of_entry(event: &NodeEvent) -> bool {
+    matches!(
+        event,
+        NodeEvent::Sent { .. } | NodeEvent::Raft(Event::CommitAdvanced { .. })
     )
 }
 
