@@ -525,6 +525,8 @@ impl Seen {
                         self.highest = self.highest.max(node.0);
                     }
                     TapeSegment::Began { .. } => return Err(RunFileError::Wrong("a node starts from a log file")),
+                    // A node that joins again after a rollback has lost its disk before its first state.
+                    TapeSegment::Down { starts_as: None, .. } if is_possible(node) => return self.check_limits(),
                     TapeSegment::Ended { .. } | TapeSegment::Down { starts_as: None, .. } => {}
                 }
                 if !is_possible(node) || node.0 > self.highest.max(members) {
