@@ -13,6 +13,7 @@ mod properties;
 mod rollbacks;
 mod site;
 mod steps;
+mod tour;
 mod worker;
 
 use std::collections::BTreeSet;
@@ -73,6 +74,7 @@ impl Monkey {
         self.check_settings();
         self.check_own_episodes();
         self.check_state_of_run();
+        self.check_click_is_told();
     }
 
     fn wait(&mut self, ms: u64) {
@@ -112,26 +114,43 @@ impl Drop for Monkey {
     }
 }
 
+impl Monkey {
+    /// Opens a page. The seed chooses its size, its delays and its browser.
+    fn arrive(seed: u64, is_printing: bool) -> Monkey {
+        let mut dice = Dice::new(seed);
+        let site = Site::new(3 + 2 * dice.below(2) as usize);
+        let delays = Delays {
+            nodes_ms: dice.pick(&[0, 2, 20]).unwrap(),
+            recorder_ms: dice.below(2) * DELAY_MS_MAX,
+        };
+        let browser = Browser {
+            prefers_reduced_motion: dice.below(4) == 0,
+            ..Browser::default()
+        };
+        let page = Page::open(site, dice, delays, browser);
+        Monkey {
+            progress: progress::Progress::of(&page),
+            calls: calls::Calls::default(),
+            expected: properties::Expected::of(&page),
+            page,
+            seen: BTreeSet::new(),
+            is_printing,
+        }
+    }
+
+    /// Lets the page come to rest, and checks what must hold then. Returns what has occurred.
+    fn leave(mut self) -> BTreeSet<Seen> {
+        self.settle();
+        self.check_calls();
+        self.check_endings();
+        self.check_screens();
+        self.check_reload();
+        std::mem::take(&mut self.seen)
+    }
+}
+
 fn visit(seed: u64, is_printing: bool) -> BTreeSet<Seen> {
-    let mut dice = Dice::new(seed);
-    let site = Site::new(3 + 2 * dice.below(2) as usize);
-    let delays = Delays {
-        nodes_ms: dice.pick(&[0, 2, 20]).unwrap(),
-        recorder_ms: dice.below(2) * DELAY_MS_MAX,
-    };
-    let browser = Browser {
-        prefers_reduced_motion: dice.below(4) == 0,
-        ..Browser::default()
-    };
-    let page = Page::open(site, dice, delays, browser);
-    let mut monkey = Monkey {
-        progress: progress::Progress::of(&page),
-        calls: calls::Calls::default(),
-        expected: properties::Expected::of(&page),
-        page,
-        seen: BTreeSet::new(),
-        is_printing,
-    };
+    let mut monkey = Monkey::arrive(seed, is_printing);
     // A visit that likes a few moves repeats them, and so goes further than one with even chances.
     let liked: Vec<Move> = (0..4).filter_map(|_| monkey.dice().pick(&MOVES)).collect();
     for _ in 0..MOVES_A_VISIT {
@@ -141,12 +160,7 @@ fn visit(seed: u64, is_printing: bool) -> BTreeSet<Seen> {
         let next = monkey.choose(&liked);
         monkey.make(next);
     }
-    monkey.settle();
-    monkey.check_calls();
-    monkey.check_endings();
-    monkey.check_screens();
-    monkey.check_reload();
-    std::mem::take(&mut monkey.seen)
+    monkey.leave()
 }
 
 /// Makes the visits whose seeds leave this remainder. Each half is a test of its own, so that two processors share them.

@@ -285,6 +285,7 @@ impl Monkey {
         let leaves_replay = matches!(self.state(), State::Replay | State::PausedReplay);
         let moves_before = self.moves_of_waiting_dare();
         self.calls.note_command(&command);
+        self.expect_episode(&command);
         self.page.send(command.clone());
         if let Some(before) = moves_before {
             self.check_move_in_dare(&command, before);

@@ -7,7 +7,7 @@ use page::state::settings::Settings;
 use page_protocol::{ExportKind, LIVE, Question, Request, ToRecorder};
 use raft_core::{Features, Instant};
 use story::cards::{CardRequest, WhyCard};
-use story::journal::Author;
+use story::journal::{Author, just_before};
 use story::requests::{EpisodeRequest, Link, Passage};
 use story::{Episode, Place, Tempo, headline};
 
@@ -25,6 +25,8 @@ pub(super) struct Expected {
     epoch: Epoch,
     /// The beginnings of the person's episodes in the live story.
     own_episodes: Vec<Instant>,
+    /// A click on the live cluster that the story does not tell yet, with its instant.
+    untold: Option<(Instant, Command)>,
 }
 
 impl Expected {
@@ -34,6 +36,7 @@ impl Expected {
             features: page.model.live().options.features,
             epoch: page.model.home().epoch,
             own_episodes: Vec::new(),
+            untold: None,
         }
     }
 }
@@ -133,11 +136,45 @@ impl Monkey {
         self.expected.own_episodes = own;
     }
 
-    /// What belongs to a dare is shown only with its run.
+    /// Notes a click that changes the live cluster, before it is sent.
+    pub(super) fn expect_episode(&mut self, command: &Command) {
+        let is_fault = matches!(
+            command,
+            Command::CrashOrStart(_)
+                | Command::PauseOrResume(_)
+                | Command::IsolateOrRejoin(_)
+                | Command::SplitVote
+                | Command::Act(_)
+        );
+        let model = &self.page.model;
+        if is_fault && !model.shows_past() && !model.shows_lesson() && !self.page.awaits_recorder() {
+            self.expected.untold = Some((model.now(), command.clone()));
+        }
+    }
+
+    /// Such a click begins an episode of the person, or a notice says why it has done nothing.
+    pub(super) fn check_click_is_told(&mut self) {
+        let Some((at, command)) = self.expected.untold.take() else {
+            return;
+        };
+        let is_told = self
+            .expected
+            .own_episodes
+            .last()
+            .is_some_and(|began| *began >= just_before(at));
+        assert!(
+            is_told || !self.page.model.notices().is_empty(),
+            "no episode tells {command:?}: {}",
+            self.describe()
+        );
+    }
+
+    /// What belongs to a dare is shown only with its run, and it takes no more moves than it allows.
     pub(super) fn check_state_of_run(&self) {
         let model = &self.page.model;
         if let Some(dare) = model.dare_at_stop() {
             let view = model.lesson().as_ref().unwrap();
+            assert!(self.moves_of_dare() <= dare.moves_max as usize, "{}", self.describe());
             assert_eq!(page_protocol::dare_without(dare.rule), Some(view.name.as_str()));
             assert!(
                 !self.is_answered() || model.shown().rules.ablated() == [dare.rule],
@@ -155,7 +192,7 @@ impl Monkey {
         (is_open && !self.page.awaits_recorder() && !self.page.model.awaits_lesson()).then_some(moves)
     }
 
-    fn moves_of_dare(&self) -> usize {
+    pub(super) fn moves_of_dare(&self) -> usize {
         let view = self.page.model.lesson().as_ref().unwrap();
         let mut instants = Vec::from_iter(view.bookmark.attempt.iter().map(|(at, _)| *at));
         instants.dedup();
@@ -285,6 +322,16 @@ impl Monkey {
         let restored = own_runs(model);
         let missing = Vec::from_iter(runs.iter().filter(|run| !restored.contains(run)));
         assert!(missing.is_empty(), "{missing:?} are lost: {:?}", model.notices());
+        let mut branches = model
+            .panel()
+            .runs
+            .iter()
+            .filter(|run| run.id != LIVE)
+            .filter_map(|run| run.branched_from);
+        assert!(
+            branches.all(|(parent, _)| parent != LIVE),
+            "the new live run has no branches yet"
+        );
         self.seen.extend((!runs.is_empty()).then_some(Seen::RestoredRuns));
         assert_eq!((model.settings(), model.tempo()), (self.expected.settings, tempo));
         if !self.calls.has_wiped {
