@@ -5,7 +5,7 @@
 use raft_core::Instant;
 
 use super::opening::{OpenedRuns, runs_of_file};
-use super::saved_runs::{end_branches, saved_tree, with_ancestors};
+use super::saved_runs::{end_branches, saved_tree, with_ancestors, with_senders};
 use crate::recording::Recording;
 use crate::run::Run;
 use crate::run_file::{BRANCHES_MAX, EARLIER_MAX, Opened, RUN_BYTES_MAX, RunFileError, SavedRun};
@@ -55,7 +55,8 @@ fn section_before<'a>(recording: &'a Recording, next: &'a Run) -> Option<(SavedR
     }
     let runs = with_ancestors(recording, last)?;
     let ends: Vec<Instant> = runs[1..].iter().map(|run| run.left()).chain([left]).collect();
-    let mut saved = saved_tree(recording, &runs, (last.id, left), None, [Instant(0), ends[0]]);
+    let inputs = [Instant(0), with_senders(runs[0], ends[0])];
+    let mut saved = saved_tree(recording, &runs, (last.id, left), None, inputs);
     saved.head.notes.retain(|(at, _)| *at <= ends[0]);
     end_branches(&mut saved, &ends[1..]);
     for branch in &mut saved.head.branches {

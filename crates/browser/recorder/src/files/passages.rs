@@ -10,7 +10,7 @@ use story::{Claim, Sentence};
 use trace::ClientEvent;
 
 use super::exports::LOST_ITS_ROOT;
-use super::saved_runs::{end_branches, saved_tree, with_ancestors};
+use super::saved_runs::{end_branches, saved_tree, with_ancestors, with_senders};
 use crate::recording::Recording;
 use crate::run::{Linked, Run};
 use crate::run_file::SavedRun;
@@ -41,7 +41,8 @@ pub(crate) fn link_to_passage(
     runs.extend(what_if.map(|(_, branch)| branch));
     ends.extend(what_if.map(|(_, branch)| branch.end()));
 
-    let mut saved = saved_tree(recording, &runs, (shown.id, until), None, [root_from, root_until]);
+    let inputs = [root_from, with_senders(root, root_until)];
+    let mut saved = saved_tree(recording, &runs, (shown.id, until), None, inputs);
     saved.head.look = timeline::Look::default();
     saved.head.notes.retain(|(at, _)| (from..=until).contains(at));
     end_branches(&mut saved, &ends[1..]);

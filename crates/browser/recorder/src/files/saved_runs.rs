@@ -12,6 +12,7 @@ use trace::tape::TAPE_BYTES_MAX;
 use crate::UNKNOWN_BUILD;
 use crate::recording::{Recording, cut};
 use crate::run::{GAP, Run};
+use crate::run_file::episode_link::CLOCKS_APART_US;
 use crate::run_file::{
     BRANCHES_MAX, CHECKING, Head, Journals, Opened, Root, RunFileError, RunFilePart, SavedBranch, SavedRun, Unanswered,
 };
@@ -150,6 +151,16 @@ pub(super) fn saved_tree(
             requests,
         },
     }
+}
+
+/// Returns up to which instant the inputs of a run must be saved, so that all its nodes get to `until` again.
+///
+/// The replay of a node waits until the sender of its next message has sent it, and the clock of a real sender can be ahead.
+pub(super) fn with_senders(run: &Run, until: Instant) -> Instant {
+    if run.branch.is_some() || run.scenario.is_some() {
+        return until;
+    }
+    Instant(until.0.saturating_add(CLOCKS_APART_US))
 }
 
 /// Drops what the branches have after these instants, one for each.

@@ -53,6 +53,8 @@ enum ShortRoot {
     Scenario(Vec<u8>),
 }
 
+/// How far the clocks of two real nodes are apart at most, as a rule.
+pub(crate) const CLOCKS_APART_US: u64 = 5_000;
 /// Returns the characters of a link, unless they would be too many.
 pub(crate) fn write(saved: SavedRun, linked: Vec<Linked>) -> Option<String> {
     if saved.bytes() > INPUT_BYTES_MAX {

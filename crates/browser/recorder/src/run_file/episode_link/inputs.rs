@@ -10,14 +10,13 @@ use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 use trace::tape::{NodeSegment, Origin, TapeSegment};
 
+use super::CLOCKS_APART_US;
 use super::states::ShortState;
 
 /// The most steps in one segment, apart from a last flush. That has no instant, so a tape would date it by the next input if it began a segment.
 const SEGMENT_STEPS_MAX: usize = 64;
 /// How many frames of a link are remembered. An older one is stored whole.
 const FRAMES_MAX: usize = 64;
-/// How far the clocks of two real nodes are apart at most, as a rule.
-const CLOCKS_APART_US: u64 = 5_000;
 /// The most memory for the state of one node, in bytes.
 const STATE_MEMORY_BYTES_MAX: usize = 8 << 20;
 
