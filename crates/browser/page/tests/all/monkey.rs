@@ -179,7 +179,6 @@ fn make_visits(half: u64) {
             }
         }
     }
-    assert_eq!(failed, [0; 0], "these seeds fail");
 
     let is_offered = |next: Move, state: State| match next {
         Move::Skip => !matches!(state, State::FullSpeed | State::EarlierInstant),
@@ -196,6 +195,8 @@ fn make_visits(half: u64) {
         .chain([Seen::HurriedRoutine, Seen::MoveInDare, Seen::RestoredRuns, Seen::Answer])
         .chain([Seen::LimitOfRuns, Seen::LimitOfNodes, Seen::SameScreens]);
     let missing: Vec<Seen> = expected.filter(|wanted| !seen.contains(wanted)).collect();
+    println!("never seen: {missing:?}");
+    assert_eq!(failed, [0; 0], "these seeds fail");
     assert!(count < 1_000 || missing.is_empty(), "never seen: {missing:?}");
 }
 
