@@ -37,6 +37,9 @@ impl Monkey {
             skip_to_stop(&mut self.page);
         }
         assert_eq!(self.moves_of_dare(), moves_max as usize);
+        let task = self.page.model.lesson().as_ref().and_then(|view| view.task.as_ref());
+        let refusal = task.and_then(|task| task.score.as_ref()?.refusal.as_ref());
+        assert!(refusal.is_some(), "the last move is refused without a word");
         self.note_move();
     }
 
