@@ -459,7 +459,9 @@ impl Tape {
         let boot = last.map(Incarnation::boot).or(change.map(|change| change.boot));
         let boot = boot.or(later.map(|_| 0));
         let disk = boot.filter(|_| !runs).and_then(|_| self.disk(slot.id, from));
-        let is_between = |change: &&DiskChange| change.at > from && change.at <= until;
+        // The clock of a node can be ahead, so that it still runs after the instant of its wipe.
+        let follows_boot = |change: &DiskChange| runs && boot.is_some_and(|boot| change.boot >= boot);
+        let is_between = |change: &&DiskChange| (change.at > from || follows_boot(change)) && change.at <= until;
         let changes = slot.changes.iter().filter(is_between);
         let mut incarnations: Vec<IncarnationReader> = disk
             .map(|disk| IncarnationReader::down(boot.unwrap_or_default(), from, disk.segments(from)))
