@@ -37,8 +37,12 @@ impl Passage {
             .iter()
             .rposition(|it| it.began < began)
             .map_or(0, |before| before + 1);
-        let is_joined =
-            |pair: &&[Episode]| (pair[1].author.is_some() || pair[0].is_load()) && pair[0].ended >= Some(pair[1].began);
+        // A recovery begins another run.
+        let is_recovery = |episode: &Episode| episode.sentences.iter().any(|told| told.claim == Claim::Recovered);
+        let is_joined = |pair: &&[Episode]| {
+            let may_join = (pair[1].author.is_some() || pair[0].is_load()) && !is_recovery(&pair[1]);
+            may_join && pair[0].ended >= Some(pair[1].began)
+        };
         let last = last + all.get(last..)?.windows(2).take_while(is_joined).count();
         let episodes = all.get(first..=last)?;
         let (opening, closing) = (episodes.first()?, episodes.last()?);
