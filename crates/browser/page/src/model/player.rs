@@ -59,6 +59,7 @@ struct Clicks {
 
 /// How the present runs. It is apart from the playhead, because the live cluster goes on while the page shows another instant.
 #[derive(Clone, Copy, Default)]
+#[expect(clippy::large_enum_variant, reason = "a page has only one")]
 enum Present {
     /// At the speed that is set.
     #[default]
@@ -197,7 +198,7 @@ impl Model {
     /// Returns the wall milliseconds since the last click, if a person has clicked faster than the story can follow.
     fn hurried_ms(&self) -> Option<f64> {
         let Clicks { last_wall_ms, quick } = self.player.clicks;
-        (quick >= QUICK_CLICKS).then(|| self.wall_ms - last_wall_ms)
+        (quick >= QUICK_CLICKS).then_some(self.wall_ms - last_wall_ms)
     }
 
     fn new_pacer(&self, from: Instant) -> Pacer {

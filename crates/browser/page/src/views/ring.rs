@@ -130,21 +130,21 @@ pub(crate) fn RingFoot() -> impl IntoView {
                 cluster.flights.lately(at)
             }
         };
-        let lagging = || lagging_or_helped(&cluster);
+        let lagging = || lagging_or_helped(cluster);
         // An old leader that has fallen far behind is no news any more, but its way to a snapshot is.
-        deposed_leader(&cluster)
-            .filter(|_| behind(&cluster).is_none())
+        deposed_leader(cluster)
+            .filter(|_| behind(cluster).is_none())
             .or_else(lagging)
-            .or_else(|| have_changed(&cluster).then(|| cluster.configuration().to_string()))
+            .or_else(|| have_changed(cluster).then(|| cluster.configuration().to_string()))
             .unwrap_or_else(|| traffic().to_string())
     };
     let class = text(|model| {
         let cluster = model.shown();
-        let class = match deposed_leader(&cluster) {
+        let class = match deposed_leader(cluster) {
             _ if model.change_progress().is_some() => "lags changing",
-            _ if behind(&cluster).is_some() => "lags",
+            _ if behind(cluster).is_some() => "lags",
             Some(_) => "warn",
-            None if have_changed(&cluster) => "lags",
+            None if have_changed(cluster) => "lags",
             None => "",
         };
         class.to_owned()

@@ -56,7 +56,7 @@ pub(crate) fn Share() -> impl IntoView {
                 }).collect_view()}
                 // `www/viewer-start.js` listens for this click.
                 <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
-                <button data-do="add-step" title="Write a lesson about this run" on:click=act(|| own_lessons::add_step())>"Add a step"</button>
+                <button data-do="add-step" title="Write a lesson about this run" on:click=act(own_lessons::add_step)>"Add a step"</button>
             </div></details>
         </div></details>
     }

@@ -110,7 +110,7 @@ pub(crate) fn theme() -> String {
 /// Asks for a new frame whenever the system changes the colours. Nothing else may move at that moment.
 pub(crate) fn follow_system_colours() {
     for query in COLOUR_SETTINGS.iter().filter_map(|setting| query(setting)) {
-        browser::on(&query, "change", || frames::touch());
+        browser::on(&query, "change", frames::touch);
     }
 }
 
@@ -143,7 +143,7 @@ pub(crate) fn ready(canvas: &HtmlCanvasElement) -> Option<(CanvasRenderingContex
 
 /// Asks for a new frame whenever the size of an element changes.
 pub(crate) fn watch_size(frame: &web_sys::Element) {
-    let resized = Closure::<dyn FnMut()>::new(|| frames::touch());
+    let resized = Closure::<dyn FnMut()>::new(frames::touch);
     if let Ok(observer) = web_sys::ResizeObserver::new(resized.as_ref().unchecked_ref()) {
         observer.observe(frame);
     }

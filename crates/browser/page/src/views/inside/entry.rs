@@ -24,7 +24,7 @@ pub(super) fn body(id: NodeId, index: LogIndex) -> AnyView {
         let node = cluster.node(id)?;
         let claims = node
             .entry(index)
-            .map(|_| entry::claims(&cluster, node, index))
+            .map(|_| entry::claims(cluster, node, index))
             .unwrap_or_default();
         Some((
             entry::about(node, index),

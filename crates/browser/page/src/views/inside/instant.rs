@@ -55,7 +55,7 @@ pub(crate) fn InstantPanel() -> impl IntoView {
             } else {
                 "Let real Workers continue from this instant. The page asks first.".to_owned()
             }) on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Go on live from here"</button>
-            <button data-do="add-step" title="Write a lesson about this run" on:click=widgets::act(|| own_lessons::add_step())>"Add a step"</button>
+            <button data-do="add-step" title="Write a lesson about this run" on:click=widgets::act(own_lessons::add_step)>"Add a step"</button>
         </div>
         <Notes />
     }

@@ -105,7 +105,7 @@ fn overview() -> impl IntoView {
         <div class="lesson-foot">
             <button data-do="draft-undo" disabled=|| editor().earlier.read().is_empty() on:click=act(|| editor().undo())>"Undo"</button>
             {draft_button("draft-preview", "Preview", preview)}
-            <button data-do="add-step" class="on" on:click=act(|| own_lessons::add_step())>"Add a step"</button>
+            <button data-do="add-step" class="on" on:click=act(own_lessons::add_step)>"Add a step"</button>
         </div>
     }
 }

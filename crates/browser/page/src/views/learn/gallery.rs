@@ -153,7 +153,7 @@ fn tools(shown: Shown) -> AnyView {
                 <button data-do="set-up-logs" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up logs"</button>
                 <button data-do="what-if" title=ALTERATIONS on:click=act(what_if_button::open)>"What if…"</button>
                 <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
-                <button data-do="write-lesson" on:click=act(|| own_lessons::write_lesson())>"Write a lesson"</button>
+                <button data-do="write-lesson" on:click=act(own_lessons::write_lesson)>"Write a lesson"</button>
                 <button data-do="open-lesson" on:click=act(choose_lesson)>"Open a lesson…"</button>
             </div>
         </div>

@@ -106,7 +106,7 @@ pub(crate) fn message_at((x, y): Point, reach: f64) -> Option<Flight> {
     }
     let model = model();
     let cluster = model.shown();
-    let (now, ways) = (DRAWN.get(), Ways::new(&cluster));
+    let (now, ways) = (DRAWN.get(), Ways::new(cluster));
     let flying = cluster
         .flights
         .between(now, now)

@@ -24,7 +24,7 @@ pub(crate) fn RingNotes() -> impl IntoView {
     Effect::new(move || {
         if let Some(root) = browser::document().document_element().filter(|_| !awaits_link.get()) {
             let _ = root.remove_attribute("data-link");
-            untrack(|| frames::touch());
+            untrack(frames::touch);
         }
     });
     view! {

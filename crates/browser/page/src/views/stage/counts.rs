@@ -78,7 +78,7 @@ fn shown(screen: &Screen) -> Vec<Shown> {
         .filter(|node| !is_fast || (node.role() == Some(Role::Leader) && is_stuck(node)));
     counting
         .filter_map(|node| {
-            let count = count(cluster, node, told.as_ref().map(|it| &it.claim), lanes.as_deref())?;
+            let count = count(cluster, node, told.as_ref().map(|it| &it.claim), lanes)?;
             let sign = match count.what {
                 Counted::Confirmations(index) => log_table::sign(node, index)
                     .filter(|_| node.entry(index).is_some_and(|entry| entry.term == count.term))

@@ -82,7 +82,7 @@ pub(crate) fn Episodes() -> impl IntoView {
         }
     });
     if let Some(body) = body() {
-        browser::on(&body, "scroll", || frames::touch());
+        browser::on(&body, "scroll", frames::touch);
     }
     // Where the pointer went down, and whether it has dragged since.
     let pressed = Rc::new(Cell::new(None::<(f64, bool)>));

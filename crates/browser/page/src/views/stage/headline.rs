@@ -44,7 +44,7 @@ pub(crate) fn Headline(source: Source) -> impl IntoView {
 /// Reports whether the page says what it is, because a person has done nothing and the cluster needs no help.
 pub(super) fn is_first_screen(model: &Model) -> bool {
     let cluster = model.shown();
-    let is_whole = || cluster.members_only().all(|node| node.runs()) && data_loss(&cluster).is_none();
+    let is_whole = || cluster.members_only().all(|node| node.runs()) && data_loss(cluster).is_none();
     model.is_untouched() && is_whole()
 }
 

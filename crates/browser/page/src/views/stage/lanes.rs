@@ -57,9 +57,9 @@ pub(super) fn paint(
             sheet.band(from, until);
         }
         for id in &nodes {
-            sheet.lane(&lanes, *id);
+            sheet.lane(lanes, *id);
         }
-        sheet.messages(&lanes);
+        sheet.messages(lanes);
         sheet.folds();
         if !axis.stretches().is_empty() {
             sheet.playhead(

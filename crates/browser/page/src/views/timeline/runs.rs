@@ -133,7 +133,7 @@ fn Branch() -> impl IntoView {
         let model = model();
         let (parent, is_compared) = {
             let panel = model.panel();
-            (parent(&panel), is_compared(&panel))
+            (parent(panel), is_compared(panel))
         };
         if !is_compared {
             send(Command::ShowTab(SideTab::Inside));

@@ -64,7 +64,7 @@ pub(super) fn form() -> impl IntoView {
         <div class="lesson-body">
             <div class="step-instant">
                 <button data-do="step-show" title="Show this instant" on:click=show><b>{format!("Step at {}", clock(anchor.0))}</b></button>
-                <button data-do="step-move" disabled=is_shown on:click=act(|| own_lessons::add_step())>"Move to the playhead"</button>
+                <button data-do="step-move" disabled=is_shown on:click=act(own_lessons::add_step)>"Move to the playhead"</button>
             </div>
             {line("step-title", "Title".to_owned(), step.title, typed(|step, text| step.title = text))}
             <label><span>"Caption"</span>
