@@ -89,7 +89,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 18: servers that go on after their folders were put back;
+/// - version 19: the runs before a rollback, and calls that wait their turn;
+/// - version 18: also servers that go on after their folders were put back;
 /// - version 17: also the journal;
 /// - version 16: also founders that stand before they know that they are new;
 /// - version 15: also names of disks;
@@ -107,7 +108,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 19;
+const VERSION: u8 = 20;
 const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
