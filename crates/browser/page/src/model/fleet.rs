@@ -6,6 +6,7 @@ use netem::LinkSettings;
 use node::batch::Batch;
 use node::protocol::{Boot, ToNode};
 use raft_core::{Instant, NodeId, Rules};
+use story::journal::Author;
 
 use super::Model;
 use super::effect::Effect;
@@ -18,6 +19,8 @@ pub(super) struct Fleet {
     slots: Vec<Slot>,
     /// Each direction of each link.
     links: Vec<Link>,
+    /// The nodes whose files are being deleted, each with the author of a start that waits for that.
+    pub(super) wipes: Vec<(NodeId, Option<Author>)>,
 }
 
 #[derive(Default)]

@@ -19,9 +19,13 @@ pub(super) enum Fault {
 }
 
 impl Model {
-    /// Starts a node that is down.
+    /// Starts a node that is down. During a wipe it waits, because the node could still open its old files.
     pub(super) fn start_node(&mut self, id: NodeId, author: Author) -> Result<(), String> {
         self.check_no_rollback()?;
+        if let Some((_, start)) = self.fleet.wipes.iter_mut().rfind(|(wiped, _)| *wiped == id) {
+            *start = Some(author);
+            return Ok(());
+        }
         let boot = self.start_worker(id)?;
         self.note_act(author, ToldAct::Start(id));
         self.live.starting(id, boot);
@@ -138,6 +142,7 @@ impl Model {
             return self.notify(why);
         }
         self.live.set(id, |node| node.empty_disk = EmptyDisk::Wiped);
+        self.fleet.wipes.push((id, None));
         match self.log_directory() {
             Some(directory) => self.later_effect(LaterEffect::Wipe { directory, id }),
             None => self.wiped(id, Ok(())),
@@ -151,6 +156,13 @@ impl Model {
             self.effect(Effect::Announce(format!("the disk of {id} is empty")));
         }
         self.report(outcome);
+        let position = self.fleet.wipes.iter().position(|(wiped, _)| *wiped == id);
+        if let Some((_, Some(author))) = position.map(|position| self.fleet.wipes.remove(position))
+            && let Err(why) = self.start_node(id, author)
+        {
+            self.answer_restarts(id, Err(why.clone()));
+            self.notify(why);
+        }
         self.touch();
     }
 

@@ -5,6 +5,7 @@ use page::model::{Command, Reply, ScriptCall};
 use page_protocol::LIVE;
 use raft_core::NodeId;
 use story::Tempo;
+use trace::UserAction;
 
 use super::page::Page;
 use super::steps::last_own_episode;
@@ -59,6 +60,21 @@ fn pushes_during_an_election_keep_their_order_through_a_cut_a_repair_and_a_resta
         page.wait_until("all answers", |page| page.model.clients().are_idle());
         page.wait(500.0);
         assert_eq!(page.model.shown_queue().unwrap().items, [42, 1, 2, 3], "seed {seed}");
+    }
+}
+
+#[test]
+fn a_node_that_is_started_during_its_wipe_comes_back_empty_and_breaks_no_guarantee() {
+    for seed in 0..sweep::size(4, 100) {
+        let mut page = at_full_speed(seed);
+        page.delays.recorder_ms = 100;
+        let id = page.dice.node(page.model.live(), |node| node.runs()).unwrap();
+        page.send(UserAction::Wipe(id));
+        page.send(UserAction::Start(id));
+        page.wait(4_000.0);
+        let node = page.model.live().node(id).unwrap();
+        assert!(node.is_up() && !node.is_rejoining(), "seed {seed}");
+        assert_eq!(page.model.panel().verdict.violation, None, "seed {seed}");
     }
 }
 

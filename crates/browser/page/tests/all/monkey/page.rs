@@ -418,6 +418,9 @@ impl Page {
             Effect::EndWorker(id) => drop(self.workers.remove(&self.life_of(id))),
             Effect::Boot { boot, .. } => {
                 let life = self.life_of(boot.id);
+                // The recorder gets the port of the tape in a message from the page, so after all earlier ones.
+                let attached_us = self.last_arrivals.get(&Port::ToRecorder).copied();
+                self.last_arrivals.insert(Port::Tape(life), attached_us.unwrap_or(0));
                 self.post(Port::ToWorker(life), Message::Boot(life, boot));
             }
             Effect::Connect {

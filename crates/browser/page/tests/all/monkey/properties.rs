@@ -13,7 +13,7 @@ use story::{Episode, Place, Tempo, headline};
 
 use super::page::Page;
 use super::progress::{Progress, State};
-use super::{Monkey, Seen};
+use super::{DELAY_MS_MAX, Monkey, Seen};
 use crate::answers::check_answer;
 use crate::story::endings::missing_endings;
 use crate::story::load::repeats_sums;
@@ -25,8 +25,8 @@ pub(super) struct Expected {
     epoch: Epoch,
     /// The beginnings of the person's episodes in the live story.
     own_episodes: Vec<Instant>,
-    /// A click on the live cluster that the story does not tell yet, with its instant.
-    untold: Option<(Instant, Command)>,
+    /// A click on the live cluster that the story does not tell yet, with its instant and its wall time.
+    untold: Option<(Instant, f64, Command)>,
 }
 
 impl Expected {
@@ -148,13 +148,16 @@ impl Monkey {
         );
         let model = &self.page.model;
         if is_fault && !model.shows_past() && !model.shows_lesson() && !self.page.awaits_recorder() {
-            self.expected.untold = Some((model.now(), command.clone()));
+            self.expected.untold = Some((model.now(), self.page.wall_ms, command.clone()));
         }
     }
 
     /// Such a click begins an episode of the person, or a notice says why it has done nothing.
     pub(super) fn check_click_is_told(&mut self) {
-        let Some((at, command)) = self.expected.untold.take() else {
+        // A start waits for the end of a wipe.
+        let is_due =
+            |(_, wall_ms, _): &mut (Instant, f64, Command)| self.page.wall_ms > *wall_ms + 2.0 * DELAY_MS_MAX as f64;
+        let Some((at, _, command)) = self.expected.untold.take_if(is_due) else {
             return;
         };
         let is_told = self
