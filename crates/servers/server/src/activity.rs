@@ -10,7 +10,7 @@ mod probes;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use node::guards::{Doubt, StoredCopy};
@@ -181,7 +181,7 @@ impl Activity {
             state_file,
             state: None,
             written: None,
-            written_at: None,
+            text: String::new(),
             throttle: Throttle::default(),
         };
         let latest = Arc::<Latest>::default();
@@ -227,8 +227,8 @@ struct Writer {
     /// The latest state, and the one in the file.
     state: Option<State>,
     written: Option<State>,
-    /// The time of the file after the last write.
-    written_at: Option<SystemTime>,
+    /// The text of the last write.
+    text: String,
     throttle: Throttle,
 }
 
@@ -241,7 +241,7 @@ impl Writer {
             let has_ended = woken == Err(RecvTimeoutError::Disconnected);
             let last = latest.lock().unwrap_or_else(PoisonError::into_inner).take();
             // The next start relies on the file, so one that a person has deleted or replaced is written again.
-            if self.modified() != self.written_at {
+            if !system::read_short(&self.state_file).is_ok_and(|text| text == self.text) {
                 self.written = None;
             }
             if (self.update_state(last) || has_ended) && self.state != self.written {
@@ -287,14 +287,11 @@ impl Writer {
         fs::create_dir_all(system::folder_of(&self.state_file))?;
         // A reader finds the old file or the new one, never a part of it.
         let temporary = self.state_file.with_extension("new");
-        fs::write(&temporary, serde_json::to_string(&self.state)? + "\n")?;
+        let text = serde_json::to_string(&self.state)? + "\n";
+        fs::write(&temporary, &text)?;
         fs::rename(&temporary, &self.state_file)?;
         self.written.clone_from(&self.state);
-        self.written_at = self.modified();
+        self.text = text;
         Ok(())
-    }
-
-    fn modified(&self) -> Option<SystemTime> {
-        fs::metadata(&self.state_file).and_then(|file| file.modified()).ok()
     }
 }
