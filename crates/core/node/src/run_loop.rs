@@ -157,7 +157,7 @@ impl<P: Platform> RunLoop<P> {
     fn report_step(&mut self) {
         if let Some(reports) = &mut self.step_reports
             && self.node.has_urgent_news()
-            && reports.allows(self.platform.wall_ms())
+            && reports.allows(self.platform.wall_ms(), self.node.view().role)
             && let Some(report) = self.node.take_report(self.node.now())
         {
             self.reported_wall_ms = self.platform.wall_ms();
