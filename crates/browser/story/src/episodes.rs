@@ -16,6 +16,7 @@
 mod call_sentences;
 mod calls;
 mod claim;
+mod ended_call;
 mod ending;
 mod events;
 mod gesture;
@@ -53,10 +54,10 @@ pub use recall::Recall;
 use recall::Said;
 pub use routine::Routine;
 pub use scene::keeps_log;
-use scene::{Request, Scene, Telling};
+use scene::{Scene, Telling};
 use suggestion::Tried;
 pub use suggestion::{Suggestion, as_in_paper, tying_nodes};
-use waits::Waits;
+use waits::{Request, Waits};
 pub use wording::name as call_name;
 pub(crate) use wording::{NAMED_MAX, listed, named};
 

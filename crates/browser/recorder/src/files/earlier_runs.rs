@@ -1,15 +1,13 @@
-//! Saves and rebuilds the history before a rollback, so that a file has all that the story of the live run tells.
+//! Saves the history before a rollback, so that a file has all that the story of the live run tells.
 //!
 //! A rollback begins a new run. The file has each run before it as a section of its own, up to the instant at which the next one continues.
 
 use raft_core::Instant;
 
-use super::opening::{OpenedRuns, runs_of_file};
 use super::saved_runs::{end_branches, saved_tree, with_ancestors, with_senders};
 use crate::recording::Recording;
 use crate::run::Run;
-use crate::run_file::{BRANCHES_MAX, EARLIER_MAX, Opened, RUN_BYTES_MAX, RunFileError, SavedRun};
-use crate::task::Yielder;
+use crate::run_file::{BRANCHES_MAX, EARLIER_MAX, RUN_BYTES_MAX, SavedRun};
 
 /// The earlier sections of a file, the latest first.
 #[derive(Default)]
@@ -73,31 +71,4 @@ fn fit(saved: &SavedRun, earlier: &[SavedRun]) -> bool {
     earlier.len() <= EARLIER_MAX
         && runs <= BRANCHES_MAX
         && all().all(|section| !section.is_scenario() && section.bytes() <= bytes_max)
-}
-
-/// Rebuilds the runs of all sections of a file, the oldest first.
-pub(super) async fn runs_of_sections(
-    opened: &Opened<'_>,
-    room: usize,
-    yielder: &Yielder,
-) -> Result<OpenedRuns, RunFileError> {
-    let mut all: Option<OpenedRuns> = None;
-    for section in opened.earlier_sections().rev() {
-        all = Some(add_section(all, &section?, room, yielder).await?);
-    }
-    add_section(all, opened, room, yielder).await
-}
-
-async fn add_section(
-    earlier: Option<OpenedRuns>,
-    section: &Opened<'_>,
-    room: usize,
-    yielder: &Yielder,
-) -> Result<OpenedRuns, RunFileError> {
-    let Some(earlier) = earlier else {
-        return runs_of_file(section, None, room, yielder).await;
-    };
-    let before = (&earlier.runs[earlier.shown() as usize], earlier.at);
-    let own = runs_of_file(section, Some(before), room.saturating_sub(earlier.runs.len()), yielder).await?;
-    Ok(own.after(earlier))
 }

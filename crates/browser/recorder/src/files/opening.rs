@@ -9,7 +9,6 @@ use raft_core::{Instant, NodeId};
 use sim::file::FileError;
 
 use super::RunFiles;
-use super::earlier_runs::runs_of_sections;
 use super::saved_runs::{differs_notice, rebuild_branches, rebuild_first_run};
 use crate::BUILD;
 use crate::recording::{RUNS_MAX, Recording, cut};
@@ -51,7 +50,7 @@ impl OpenedRuns {
     }
 
     /// Puts the runs in front from which the first one continues.
-    pub(super) fn after(mut self, earlier: OpenedRuns) -> OpenedRuns {
+    fn after(mut self, earlier: OpenedRuns) -> OpenedRuns {
         let count = earlier.runs.len() as u32;
         for run in &mut self.runs {
             run.id.0 += count;
@@ -320,4 +319,27 @@ fn check_room(runs: usize, room: usize) -> Result<(), RunFileError> {
         return Err(RunFileError::NoRoom { runs_max: RUNS_MAX });
     }
     Ok(())
+}
+
+/// Rebuilds the runs of all sections of a file, the oldest first.
+async fn runs_of_sections(opened: &Opened<'_>, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
+    let mut all: Option<OpenedRuns> = None;
+    for section in opened.earlier_sections().rev() {
+        all = Some(add_section(all, &section?, room, yielder).await?);
+    }
+    add_section(all, opened, room, yielder).await
+}
+
+async fn add_section(
+    earlier: Option<OpenedRuns>,
+    section: &Opened<'_>,
+    room: usize,
+    yielder: &Yielder,
+) -> Result<OpenedRuns, RunFileError> {
+    let Some(earlier) = earlier else {
+        return runs_of_file(section, None, room, yielder).await;
+    };
+    let before = (&earlier.runs[earlier.shown() as usize], earlier.at);
+    let own = runs_of_file(section, Some(before), room.saturating_sub(earlier.runs.len()), yielder).await?;
+    Ok(own.after(earlier))
 }

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::Story;
 use super::ledger::WriteId;
 use super::load::LoadCount;
-use super::scene::Request;
-use super::waits::Waits;
+use super::waits::{Request, Waits};
 use crate::cluster::Cluster;
 use crate::journal::ActionId;
 

@@ -1,52 +1,15 @@
 //! Carries a story over a rollback. The open calls end, and the story goes on waiting for all else that was unfinished at that instant.
 
-use ftqueue::{Answer, Operation};
-use node::client::Failure;
+use ftqueue::Operation;
 use raft_core::{Duration, Instant};
-use serde::{Deserialize, Serialize};
 
 use super::calls::Call;
+use super::ended_call::EndedCall;
 use super::recall::Said;
-use super::scene::Request;
-use super::waits::Waits;
-use super::{Caller, Claim, EPISODES_MAX, Episode, LoadCount, Story, keep_last_episodes};
+use super::waits::{Request, Waits};
+use super::{Claim, EPISODES_MAX, Episode, LoadCount, Story, keep_last_episodes};
 use crate::cluster::Cluster;
 use crate::journal::{Journal, JournalAction, Record, ToldAct};
-
-/// A call of which the story had told no result when the cluster was rolled back.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct EndedCall {
-    caller: Caller,
-    operation: Operation,
-    was_sent: bool,
-    result: Option<Result<Answer, Failure>>,
-}
-
-impl EndedCall {
-    fn of(call: Call) -> EndedCall {
-        EndedCall {
-            caller: call.caller,
-            operation: call.operation,
-            was_sent: call.client.is_some(),
-            result: call.result.map(|(_, result)| result),
-        }
-    }
-
-    fn claim(self) -> Claim {
-        match self.result {
-            Some(result) => Claim::Answered {
-                caller: self.caller,
-                operation: self.operation,
-                result,
-                detour: None,
-            },
-            None => Claim::Abandoned {
-                operation: self.operation,
-                was_sent: self.was_sent,
-            },
-        }
-    }
-}
 
 impl Story {
     /// Notes that the cluster was rolled back to the present instant. The open episode stops without a last sentence.

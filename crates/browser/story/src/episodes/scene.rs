@@ -1,20 +1,19 @@
 //! The open episode: what it remembers, how it begins, and which sentences get one of its six places.
 
-use node::protocol::{AdminRequest, Storage};
+use node::protocol::Storage;
 use raft_core::{Instant, LogIndex, NodeId, Role, Term, Timing};
-use serde::{Deserialize, Serialize};
 
 use super::calls::Calls;
 use super::claim::Claim;
 use super::gesture::Gesture;
 use super::ledger::Ledger;
 use super::news::News;
-use super::waits::Waits;
+use super::waits::{Request, Waits};
 use super::{Episode, SENTENCES_MAX, Sentence};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, steady_leader, strength, works};
 use crate::journal::{ActionId, QueueName, Setting, ToldAct};
-use crate::members::{is_fulfilled, longest_timeout};
+use crate::members::longest_timeout;
 
 /// What the open episode remembers between updates.
 #[derive(Debug)]
@@ -89,27 +88,6 @@ impl Scene {
             has_lacked_data: false,
             goal: None,
         }
-    }
-}
-
-/// A change of the members or of the leader that a person has asked for.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Request {
-    pub(super) body: AdminRequest,
-    /// The leader at that time.
-    leader: Option<NodeId>,
-}
-
-impl Request {
-    pub(super) fn new(body: AdminRequest, cluster: &Cluster) -> Request {
-        let leader = cluster.leader().map(|leader| leader.id);
-        Request { body, leader }
-    }
-
-    /// Reports whether the nodes have reported what it asks for.
-    pub(super) fn is_fulfilled(&self, cluster: &Cluster) -> bool {
-        let is_same = cluster.leader().map(|leader| leader.id) == self.leader;
-        is_fulfilled(cluster, &self.body) && !(self.body == AdminRequest::TransferLeadership(None) && is_same)
     }
 }
 

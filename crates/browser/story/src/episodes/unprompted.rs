@@ -6,7 +6,7 @@ use raft_core::{Duration, Event, Instant, Term};
 use super::claim::Claim;
 use super::events::losers;
 use super::news::Election;
-use super::scene::Request;
+use super::waits::Request;
 use super::{Recall, Sentence, Story, ending};
 use crate::cluster::Cluster;
 

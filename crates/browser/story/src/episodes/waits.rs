@@ -5,11 +5,10 @@ use raft_core::{Event, LeadershipEvent, MembershipEvent, NodeId, Standing};
 use serde::{Deserialize, Serialize};
 
 use super::claim::Claim;
-use super::rollback::EndedCall;
-use super::scene::Request;
+use super::ended_call::EndedCall;
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, shortage, steady_leader, team};
-use crate::members::goals;
+use crate::members::{goals, is_fulfilled};
 
 /// Older requests than these go untold. A request that was cancelled before a leader had it never ends.
 const REQUESTS_MAX: usize = 32;
@@ -141,7 +140,26 @@ impl Waits {
     }
 }
 
+/// A change of the members or of the leader that a person has asked for.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Request {
+    pub(super) body: AdminRequest,
+    /// The leader at that time.
+    leader: Option<NodeId>,
+}
+
 impl Request {
+    pub(super) fn new(body: AdminRequest, cluster: &Cluster) -> Request {
+        let leader = cluster.leader().map(|leader| leader.id);
+        Request { body, leader }
+    }
+
+    /// Reports whether the nodes have reported what it asks for.
+    pub(super) fn is_fulfilled(&self, cluster: &Cluster) -> bool {
+        let is_same = cluster.leader().map(|leader| leader.id) == self.leader;
+        is_fulfilled(cluster, &self.body) && !(self.body == AdminRequest::TransferLeadership(None) && is_same)
+    }
+
     fn is_transfer(&self) -> bool {
         matches!(self.body, AdminRequest::TransferLeadership(_))
     }

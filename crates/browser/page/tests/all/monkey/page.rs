@@ -314,11 +314,9 @@ impl Page {
         worker.due_wall_ms = worker.due_wall_ms.map(|due_ms| due_ms.max(self.wall_ms) + TURN_MS);
         for posted in posted {
             match posted {
-                Posted::ToPage { batch, segments } => self.post_to_page(life, id, batch, segments),
-                Posted::ToPeer { life: to, frame } => self.post(Port::Peers(life, to), Message::Frame(to, id, frame)),
-                Posted::ToRecorder { boot, segment } => {
-                    self.post(Port::Tape(life), Message::Segment(id, boot, segment))
-                }
+                Posted::Page { batch, segments } => self.post_to_page(life, id, batch, segments),
+                Posted::Peer { life: to, frame } => self.post(Port::Peers(life, to), Message::Frame(to, id, frame)),
+                Posted::Recorder { boot, segment } => self.post(Port::Tape(life), Message::Segment(id, boot, segment)),
             }
         }
     }

@@ -19,9 +19,9 @@ pub(super) type Life = u32;
 
 /// What a Worker has posted.
 pub(super) enum Posted {
-    ToPage { batch: Batch<FromNode>, segments: u32 },
-    ToPeer { life: Life, frame: Vec<u8> },
-    ToRecorder { boot: u32, segment: Vec<u8> },
+    Page { batch: Batch<FromNode>, segments: u32 },
+    Peer { life: Life, frame: Vec<u8> },
+    Recorder { boot: u32, segment: Vec<u8> },
 }
 
 #[derive(Default)]
@@ -33,7 +33,7 @@ struct Outbox {
 impl Outbox {
     fn post(&self, batch: Batch<FromNode>) {
         let segments = self.segments.get();
-        self.posted.borrow_mut().push(Posted::ToPage { batch, segments });
+        self.posted.borrow_mut().push(Posted::Page { batch, segments });
     }
 }
 
@@ -60,7 +60,7 @@ impl Platform for Ports {
     fn send(&mut self, peer: NodeId, frame: &[u8]) {
         if let Some(&(_, life)) = self.peers.iter().find(|(known, _)| *known == peer) {
             let frame = frame.to_vec();
-            self.outbox.posted.borrow_mut().push(Posted::ToPeer { life, frame });
+            self.outbox.posted.borrow_mut().push(Posted::Peer { life, frame });
         }
     }
 
@@ -70,7 +70,7 @@ impl Platform for Ports {
 
     fn record(&mut self, segment: &TapeSegment) {
         self.outbox.segments.set(self.outbox.segments.get() + 1);
-        self.outbox.posted.borrow_mut().push(Posted::ToRecorder {
+        self.outbox.posted.borrow_mut().push(Posted::Recorder {
             boot: self.boot,
             segment: node::codec::encode(segment),
         });
