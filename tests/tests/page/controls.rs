@@ -463,7 +463,7 @@ pub(crate) fn a_load_that_cannot_start_stops_and_restores_the_loss(page: &Page) 
     page.click_text(".under-way button", "Give up");
     page.shows_within(5.0, ".notices", "could not create its queue");
     wait_until(5.0, "the loss before the load", || loss() == "0");
-    assert!(page.text(".load-row").contains("Start load"));
+    page.shows_within(5.0, ".load-row", "Start load");
     let ticks = page.eval(
         "window.ticks = 0;
          await new Promise((done) => setTimeout(done, 1000));

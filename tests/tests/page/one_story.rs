@@ -25,7 +25,9 @@ fn screens(page: &Page) -> Vec<String> {
          const time = (Math.round(past.at_us / 1000) / 1000).toFixed(3);
          const is_drawn = () => button.parentElement.matches('.shown') && document.querySelector('output.time').textContent.includes(time);
          // You appear with your tickets once a frame has found a place for you.
-         while (!is_drawn() || document.querySelector('.cluster .client').hidden) await new Promise(requestAnimationFrame);
+         const has_you = () => !document.querySelector('.cluster .client').hidden;
+         // A link opens at its first sentence. The list has the story at once, and the stage gets its tickets with the next frame.
+         while (!is_drawn() || !has_you() || !document.querySelector('[data-still]')) await new Promise(requestAnimationFrame);
          const parts = [...document.querySelectorAll('.sentence, .headline, .node-caption b, .side-size, .tickets, .queue-items')];
          return [past.at_us, past.hash, button.closest('.episode').firstChild.textContent, ...parts.map((it) => it.textContent)].join(' | ');"
     ))
