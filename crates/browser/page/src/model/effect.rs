@@ -174,7 +174,7 @@ pub enum LaterEffect {
     RemoveLink,
 }
 
-/// The number of a question or of a script's call. Whoever asks chooses it, in ascending order.
+/// The number that joins a question or a call of a script with its answer. The caller counts these numbers up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u32);
 

@@ -32,7 +32,7 @@ pub(super) struct Past {
     pub(super) choices: Choices,
 }
 
-/// What a person has chosen in one run. Its branches inherit that, and any other run begins anew.
+/// The choices of a person in one run. A branch starts with those of its parent, and any other run starts with none.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Choices {
     /// The node whose side they have taken. Without one, the journal decides.

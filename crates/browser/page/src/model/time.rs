@@ -122,7 +122,7 @@ impl Model {
         }
     }
 
-    /// Sets the time while no node runs, also to an earlier one. It stands until it is told to run.
+    /// Sets the clock to an instant, which can be an earlier one, and leaves it stopped. Call this only while no node runs.
     pub(super) fn set_time(&mut self, at: Instant) {
         let setting = ClockSetting {
             virtual_now: at,
