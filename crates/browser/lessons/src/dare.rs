@@ -325,7 +325,9 @@ fn is_idle(action: &UserAction, moment: &Moment) -> bool {
 fn begins_something(action: &UserAction) -> bool {
     matches!(
         action,
-        UserAction::FireTimer(_) | UserAction::Submit(_) | UserAction::Simulate(SimulatedFault::Call(..))
+        UserAction::FireTimer(_)
+            | UserAction::Submit(_)
+            | UserAction::Simulate(SimulatedFault::Call(..) | SimulatedFault::CallInTurn(..))
     )
 }
 

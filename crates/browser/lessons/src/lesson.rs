@@ -167,7 +167,9 @@ impl Task {
             UserAction::SetLink { .. } => Permission::Links,
             UserAction::AlterMessage { .. } => Permission::Messages,
             UserAction::FireTimer(_) => Permission::Timers,
-            UserAction::Submit(_) | UserAction::Simulate(SimulatedFault::Call(..)) => Permission::Operations,
+            UserAction::Submit(_) | UserAction::Simulate(SimulatedFault::Call(..) | SimulatedFault::CallInTurn(..)) => {
+                Permission::Operations
+            }
             UserAction::Wipe(_) | UserAction::Recover => Permission::Wipe,
             UserAction::Admin(AdminRequest::ChangeMembers(_)) => Permission::Members,
             UserAction::Admin(AdminRequest::TransferLeadership(_)) => Permission::Transfer,

@@ -226,7 +226,7 @@ impl Stage for Simulation {
         }
         self.world.act(action).expect(OWN_RUN);
         self.actions.push((self.now(), action.clone()));
-        if let UserAction::Simulate(SimulatedFault::Call(id, ..)) = action {
+        if let UserAction::Simulate(SimulatedFault::Call(id, ..) | SimulatedFault::CallInTurn(id, ..)) = action {
             self.past.beside = Some(*id);
         }
         self.finish_instant(self.now());

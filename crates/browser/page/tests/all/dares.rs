@@ -1,5 +1,6 @@
 //! The five dares, from the moves of a visitor to the comparison with the rule and its link.
 
+use ftqueue::Operation;
 use node::codec::decode;
 use page::state::learn::moves::moves;
 use page_protocol::{DARES, DareView, Harm, LearnRequest, LessonFile, ToRecorder};
@@ -267,4 +268,51 @@ fn the_eleventh_move_is_refused_and_undo_brings_back_what_show_me_has_replaced()
     learn(&mut tab, LearnRequest::ShowSolution);
     learn(&mut tab, LearnRequest::Undo);
     assert_eq!(dare(&tab), own);
+}
+
+#[test]
+fn pushes_on_one_side_keep_their_order_after_a_repair_and_a_reload() {
+    let rule = Rule::CompareLogsBeforeVoting;
+    let waiting = [
+        "crash 3 5",
+        "cut 1",
+        "1 push 1 9",
+        "2 push 1 1",
+        "2 push 1 2",
+        "2 push 1 3",
+    ];
+    for seed in 1..=sweep::size(3, 21) {
+        let mut tab = open(rule, seed);
+        play(&mut tab, &waiting);
+        play(&mut tab, &["repair 1", "2 push 1 4", "start 3 5"]);
+        play(&mut tab, &["wait"; 12]);
+        let told = checked_story(&mut tab);
+        let sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
+        let answered = sentences.filter_map(|told| match &told.claim {
+            Claim::Answered {
+                operation: Operation::Write(write),
+                ..
+            }
+            | Claim::Done { write, .. } => Some(write.pushes()?.1[0]),
+            _ => None,
+        });
+        let items = Vec::from_iter(answered.filter(|item| *item < 9));
+        assert_eq!(items, [1, 2, 3, 4], "seed {seed}: {}", text(&told));
+
+        let bookmark = tab.lesson.bookmark.clone();
+        let mut later = crate::told_runs::tab();
+        learn(&mut later, LearnRequest::Open(file(rule, seed), bookmark.clone()));
+        assert_eq!(later.lesson.bookmark.attempt, bookmark.attempt, "seed {seed}");
+
+        // An earlier release has stored the last push as a plain call. It stays one.
+        let mut earlier = bookmark;
+        let last_call = earlier.attempt.iter_mut().rev().find_map(|(_, action)| match action {
+            UserAction::Simulate(call) => Some(call),
+            _ => None,
+        });
+        *last_call.unwrap() = SimulatedFault::Call(NodeId(2), None, "push 1 4".parse().unwrap());
+        let mut later = crate::told_runs::tab();
+        learn(&mut later, LearnRequest::Open(file(rule, seed), earlier.clone()));
+        assert_eq!(later.lesson.bookmark.attempt, earlier.attempt, "seed {seed}");
+    }
 }

@@ -39,12 +39,16 @@ impl Learning {
 
     /// Makes a move at the stop, whichever instant is shown.
     pub(super) fn make_move(&mut self, recording: &mut Recording, actions: &[UserAction]) {
+        // The lesson's run ends at the stop. Only a new move gets another form: a stored one must keep its effect.
+        let run = self.lesson_run(recording);
+        let in_turn = |action: UserAction| run.map(|run| run.in_turn(&action)).unwrap_or(action);
         let Some(open) = self.open.as_mut().filter(|open| open.lesson.is_dare()) else {
             return;
         };
         let allows = |action| open.step().0.task.as_ref().is_some_and(|task| task.allows(action));
         let is_allowed = actions.iter().all(allows);
-        let actions = Vec::from_iter(actions.iter().map(|action| with_links_of(&open.script, action)));
+        let actions = actions.iter().map(|action| with_links_of(&open.script, action));
+        let actions = Vec::from_iter(actions.map(in_turn));
         let Some(judge) = &mut open.judge else { return };
         let Some((score, dare)) = judge.view.score.as_mut().zip(judge.view.dare.as_ref()) else {
             return;
