@@ -29,7 +29,11 @@ pub(crate) fn link_to_passage(
         .ok_or(LOST_ITS_ROOT)?;
     let (root, root_until) = (runs[0], recording.root_at(shown, until));
     let fork = what_if.map_or(until, |(_, branch)| branch.left());
-    let first = root.first_state();
+    // A recovery begins its run, and comes before the first state of a node.
+    let recovered = root
+        .recovered_at()
+        .filter(|at| passage.from <= *at && root.first() <= *at);
+    let first = recovered.unwrap_or_else(|| root.first_state());
     if fork < first {
         return Err(GONE.to_owned());
     }
@@ -53,7 +57,7 @@ pub(crate) fn link_to_passage(
     saved.journals.first = (!saved.is_scenario()).then(|| {
         recording
             .journal(root, Some(root_from), root_until)
-            .between(root_from, root_until)
+            .between(recovered.map_or(root_from, just_before), root_until)
     });
     let describe = |(run, until): (&&Run, _)| Linked {
         from,

@@ -203,15 +203,15 @@ impl Recording {
             from = from + Duration(until.since(from).0 / 2);
         }
         let first = parts(from).last().map_or(run, |(first, _)| first);
-        // The click that starts the first node comes before its first state.
+        // A recovery, or the click that starts the first node, comes before the first state.
         let mut clicks = first
             .journal
             .iter()
             .flat_map(|journal| journal.actions(first.first_state()));
         let click =
             clicks.find(|(_, action)| action.author == Author::Person && matches!(action.acts[0], ToldAct::Start(_)));
-        from.max(click.map_or(first.first_state(), |(at, _)| just_before(at)))
-            .min(until)
+        let cause = first.recovered_at().or(click.map(|(at, _)| at));
+        from.max(cause.map_or(first.first_state(), just_before)).min(until)
     }
 
     fn replay(&self, run: &Run, after: Instant, until: Instant, recall: &Recall) -> Replay {

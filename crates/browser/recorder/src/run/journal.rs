@@ -129,6 +129,13 @@ impl Run {
         (self.branch.iter().flat_map(|branch| &branch.marks)).any(|mark| mark.author == author)
     }
 
+    /// Returns the instant of the recovery with which real nodes have begun this run, if they have.
+    pub(crate) fn recovered_at(&self) -> Option<Instant> {
+        let mut actions = self.journal.as_ref()?.actions(self.first_state());
+        let (at, _) = actions.rfind(|(_, action)| action.acts == [ToldAct::Recover])?;
+        Some(at)
+    }
+
     /// Returns a number that none of its actions has.
     pub(super) fn next_action(&self) -> ActionId {
         let written = self

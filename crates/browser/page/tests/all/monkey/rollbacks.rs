@@ -1,10 +1,13 @@
 //! After rollbacks, the story has the past of the live run and all its endings, and a file tells the same.
 
-use page::model::Command;
+use node::codec;
 use page::model::player::PlayerCommand;
+use page::model::{Command, LinkKind};
 use page_protocol::{ConfirmableAction, ExportKind, LIVE, Request, ToRecorder};
-use raft_core::{Instant, Standing};
-use story::{Claim, Story, Tempo};
+use raft_core::{Instant, NodeId, Standing};
+use story::requests::{EpisodeRequest, Link, Passage};
+use story::{Claim, Episode, Story, Tempo};
+use trace::UserAction;
 
 use super::page::Page;
 use super::properties::reader;
@@ -22,7 +25,7 @@ fn look_at(page: &mut Page, at: Instant) {
     page.wait_for_recorder();
 }
 
-fn lines(story: &Story) -> Vec<String> {
+pub(super) fn lines(story: &Story) -> Vec<String> {
     let mut lines = Vec::new();
     for episode in story.episodes() {
         lines.push(format!("{} {}", episode.began, episode.title));
@@ -31,13 +34,35 @@ fn lines(story: &Story) -> Vec<String> {
     lines
 }
 
-fn story_of_file(page: &mut Page) -> Vec<String> {
+pub(super) fn story_of_file(page: &mut Page) -> Vec<String> {
     page.send(Request::Export(ExportKind::File));
     page.wait_until("the file", |page| !page.downloads.is_empty());
     let (name, bytes) = page.downloads.remove(0);
     let reader = reader(Command::OpenRun(ToRecorder::OpenFile { name, bytes }));
     assert_eq!(reader.model.notices(), &[]);
     lines(reader.model.shown_story())
+}
+
+/// Checks that a link to some episodes of the live run has their headings and sentences.
+#[track_caller]
+pub(super) fn check_link(page: &mut Page, (first, last): (usize, usize), seed: u64) {
+    let all = page.model.live_story().episodes().to_vec();
+    let passage = Passage::of(LIVE, &all, (first, last), page.model.now()).unwrap();
+    let link: Link = codec::decode(&page.ask_about_episodes(&EpisodeRequest::Link(passage, None))).unwrap();
+    let text = link.fragment.split_once('=').unwrap().1.to_owned();
+    let reader = reader(Command::OpenLink(LinkKind::Episode, text));
+    assert_eq!(reader.model.notices(), &[], "seed {seed}");
+    let of_link = reader.model.shown_story().episodes();
+    for live in &all[first..=last] {
+        let is_same = |told: &Episode| (&told.heading, &told.sentences) == (&live.heading, &live.sentences);
+        assert!(
+            of_link.iter().any(is_same),
+            "seed {seed}: {} {:#?} {:#?}",
+            live.title,
+            lines(page.model.live_story()),
+            lines(reader.model.shown_story())
+        );
+    }
 }
 
 /// Leaves two pushes and a change unfinished, and returns an instant at which they are.
@@ -100,6 +125,33 @@ fn a_rollback_ends_the_open_calls_and_the_file_has_the_whole_story() {
         assert_eq!(missing_endings(story.episodes(), page.model.live()), [""; 0]);
         let live = lines(story);
         let of_file = story_of_file(&mut page);
+        assert!(live == of_file, "seed {seed}: {live:#?} {of_file:#?}");
+    }
+}
+
+#[test]
+fn a_link_and_a_file_have_the_episode_of_a_recovery() {
+    for seed in 0..sweep::size(3, 30) {
+        let mut page = Page::calm(seed, 3);
+        page.delays.recorder_ms = seed % 2 * 100;
+        page.send(Command::SetTempo(Tempo::Full));
+        page.send(Command::Push);
+        page.wait(1_000.0);
+        for id in [1, 2].map(NodeId) {
+            page.send(UserAction::Wipe(id));
+            page.wait(300.0);
+        }
+        page.send(Command::StartAll);
+        page.wait(4_000.0);
+        confirm(&mut page, ConfirmableAction::Recover);
+        page.send(Command::Push);
+        page.wait(1_000.0);
+        let episodes = page.model.live_story().episodes();
+        let recovery = episodes.iter().position(|it| it.title == "recovery").unwrap();
+        let last = episodes.len() - 1;
+        check_link(&mut page, (recovery, recovery), seed);
+        check_link(&mut page, (recovery, last), seed);
+        let (live, of_file) = (lines(page.model.live_story()), story_of_file(&mut page));
         assert!(live == of_file, "seed {seed}: {live:#?} {of_file:#?}");
     }
 }
