@@ -89,7 +89,7 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 19: the runs before a rollback, and calls that wait their turn;
+/// - version 19: the runs before a rollback, calls that wait their turn, and cancelled changes of the members;
 /// - version 18: also servers that go on after their folders were put back;
 /// - version 17: also the journal;
 /// - version 16: also founders that stand before they know that they are new;

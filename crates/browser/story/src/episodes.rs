@@ -223,6 +223,10 @@ impl Story {
         {
             self.waits.add_request(earlier);
         }
+        // No episode waits for a cancelled request, but the story still tells if it takes effect.
+        if let Some(cancelled) = self.request.take_if(|_| scene.gesture.first == ToldAct::CancelChange) {
+            self.waits.add_request(cancelled);
+        }
         if action.author == Author::Person {
             scene.explains_majority =
                 matches!(scene.gesture.first, ToldAct::Crash(_)) && !self.tried.has_lost_majority();

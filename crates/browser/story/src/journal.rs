@@ -243,7 +243,8 @@ impl Journal {
                     | ToldAct::Set(_)
                     | ToldAct::Recover
                     | ToldAct::Message(..)
-                    | ToldAct::GiveUp => continue,
+                    | ToldAct::GiveUp
+                    | ToldAct::CancelChange => continue,
                 };
                 if !seen.contains(&subject) {
                     seen.push(subject);

@@ -267,6 +267,7 @@ impl Teller {
             ToldAct::SetPaused(..)
             | ToldAct::Call(_)
             | ToldAct::Admin(_)
+            | ToldAct::CancelChange
             | ToldAct::FireTimer(_)
             | ToldAct::Recover => true,
         })

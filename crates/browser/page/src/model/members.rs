@@ -189,12 +189,22 @@ impl Model {
 
     /// Gives up the requests without an answer, and withdraws the plan in progress.
     pub(super) fn cancel_change(&mut self) {
+        let withdrawal = withdrawal(self.shown());
         if !self.shows_past() {
+            // A withdrawal is a change of its own, and its episode ends the requests about its nodes.
+            let withdrawn = withdrawal.as_ref().map_or(&[][..], |change| &change.goals);
+            let is_withdrawn = |request: &AdminRequest| {
+                let mut named = goals(request).iter();
+                named.any(|(id, _)| withdrawn.iter().any(|(other, _)| other == id))
+            };
+            if !self.changes.admin.waiting().all(is_withdrawn) {
+                self.note_act(Author::Person, ToldAct::CancelChange);
+            }
             self.changes.admin.cancel();
             self.record_requests(None);
             self.give_up_requests("The change was cancelled.", &|open| !open.is_accepted);
         }
-        if let Some(change) = withdrawal(self.shown()) {
+        if let Some(change) = withdrawal {
             self.act(UserAction::Admin(AdminRequest::ChangeMembers(change)));
         }
     }

@@ -250,6 +250,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         | C::Recovered
         | C::Declines { .. }
         | C::Unfinished
+        | C::Cancelled
         | C::Stretched { .. }
         | C::Unseen => return Vec::new(),
     };

@@ -83,7 +83,7 @@ pub(crate) fn repetition(act: &ToldAct, moment: &ClusterAt) -> Option<UserAction
         ToldAct::Recover => UserAction::Recover,
         ToldAct::Message(message, to, action) => UserAction::AlterMessage { to, message, action },
         ToldAct::GiveUp => UserAction::Simulate(SimulatedFault::GiveUp),
-        ToldAct::Set(_) => return None,
+        ToldAct::Set(_) | ToldAct::CancelChange => return None,
     })
 }
 

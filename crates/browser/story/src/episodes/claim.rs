@@ -293,6 +293,8 @@ pub enum Claim {
     Level { node: NodeId, leader: NodeId },
     /// The operation had no result at the instant to which the cluster was rolled back. With `was_sent`, a client had taken it.
     Abandoned { operation: Operation, was_sent: bool },
+    /// The page no longer sends the unanswered requests about the members or the leader.
+    Cancelled,
 }
 
 impl Claim {
@@ -393,6 +395,7 @@ impl Claim {
             | C::Set(_)
             | C::MajorityRule { .. }
             | C::Unfinished
+            | C::Cancelled
             | C::NothingLost { .. }
             | C::NoMajority(_)
             | C::LacksData { .. }

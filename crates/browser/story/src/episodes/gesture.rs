@@ -129,6 +129,7 @@ impl Gesture {
             ToldAct::Set(Setting::Rules { .. }) => own("other rules", "You changed the rules"),
             ToldAct::Set(Setting::Extensions) => own("other extensions", "You changed the extensions"),
             ToldAct::GiveUp => own("given up", "You gave up"),
+            ToldAct::CancelChange => own("change cancelled", "You cancelled the change"),
             ToldAct::Message(.., MessageAction::Drop) => own("message dropped", "You dropped a message"),
             ToldAct::Message(.., MessageAction::Hold) => own("message held", "You held a message"),
             ToldAct::Message(.., MessageAction::Release) => own("message released", "You released a message"),

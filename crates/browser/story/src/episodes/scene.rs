@@ -174,6 +174,7 @@ impl Telling<'_> {
             }
             ToldAct::Start(_) if nodes.len() > 1 && all(&Node::runs) => Some(Claim::Start { nodes }),
             ToldAct::Recover => Some(Claim::Recovered),
+            ToldAct::CancelChange => Some(Claim::Cancelled),
             ToldAct::Message(message, to, action) => Some(Claim::Altered {
                 from: message.from,
                 to,

@@ -247,7 +247,8 @@ impl Tried {
             | ToldAct::Set(_)
             | ToldAct::Recover
             | ToldAct::Message(..)
-            | ToldAct::GiveUp => return,
+            | ToldAct::GiveUp
+            | ToldAct::CancelChange => return,
         };
         self.all |= 1 << step as u32;
         if step == Step::Push {

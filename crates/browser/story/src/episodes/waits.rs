@@ -10,7 +10,7 @@ use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{follows, is_reached, shortage, steady_leader, team};
 use crate::members::{goals, is_fulfilled};
 
-/// Older requests than these go untold. A request that was cancelled before a leader had it never ends.
+/// Older requests than these go untold. A cancelled request stays, because a leader may have it.
 const REQUESTS_MAX: usize = 32;
 
 /// The endings that the story owes. None of them keeps an episode open.

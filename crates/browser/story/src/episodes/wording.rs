@@ -307,6 +307,7 @@ fn text(claim: &Claim) -> String {
             }
         }
         C::Unfinished => "The change is not finished yet.".to_owned(),
+        C::Cancelled => "The change is cancelled. A leader that already has it can still finish it.".to_owned(),
 
         C::GoesOn { leader, all: 1, .. } => format!("{leader} leads, and decides alone."),
         C::GoesOn { leader, count, all } if count == all => format!("{leader} leads, and all {all} nodes take part."),

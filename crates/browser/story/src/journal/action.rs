@@ -83,6 +83,8 @@ pub enum ToldAct {
     Message(MessageId, NodeId, MessageAction),
     /// Gives up all calls. Those that have not begun end at once.
     GiveUp,
+    /// Stops sending the unanswered requests about the members or the leader. A leader may already have the first one.
+    CancelChange,
 }
 
 /// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds.
@@ -202,7 +204,8 @@ impl ToldAct {
             | ToldAct::Set(_)
             | ToldAct::Recover
             | ToldAct::Message(..)
-            | ToldAct::GiveUp => None,
+            | ToldAct::GiveUp
+            | ToldAct::CancelChange => None,
         }
     }
 }

@@ -61,6 +61,7 @@ impl Teller {
             ToldAct::GiveUp => self.story.calls.cancel_line(self.now),
             ToldAct::Call(_)
             | ToldAct::Admin(_)
+            | ToldAct::CancelChange
             | ToldAct::FireTimer(_)
             | ToldAct::Set(_)
             | ToldAct::Recover

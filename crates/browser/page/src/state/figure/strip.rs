@@ -176,7 +176,7 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
         Claim::Wins { .. } | Claim::CaughtUp { .. } | Claim::Done { .. } => 1,
         Claim::Links { .. } | Claim::Split { .. } | Claim::TimesOut { .. } => 3,
         // These would say nothing about the logs.
-        Claim::Pending | Claim::Set(_) | Claim::Unfinished | Claim::Altered { .. } => 4,
+        Claim::Pending | Claim::Set(_) | Claim::Unfinished | Claim::Cancelled | Claim::Altered { .. } => 4,
         _ => 2,
     };
     let best = |same: &[(usize, Vec<End>)]| {

@@ -3,11 +3,12 @@
 use page::model::player::PlayerCommand;
 use page::model::{Command, Reply, ScriptCall};
 use page_protocol::LIVE;
-use raft_core::NodeId;
-use story::Tempo;
+use raft_core::{NodeId, Standing};
+use story::{Claim, Tempo};
 use trace::UserAction;
 
 use super::page::Page;
+use super::rollbacks::{check_link, lines, story_of_file};
 use super::steps::last_own_episode;
 
 fn at_full_speed(seed: u64) -> Page {
@@ -96,4 +97,57 @@ fn a_script_beyond_the_limit_of_waiting_calls_is_refused_at_once_and_the_others_
     assert!(page.replies.values().all(|replies| replies.len() == 1));
     page.wait(500.0);
     assert!(last_own_episode(&page.model).is_some() && page.model.clients().are_idle());
+}
+
+#[test]
+fn a_change_that_is_cancelled_before_a_leader_has_it_gets_its_ending() {
+    for seed in 0..sweep::size(4, 60) {
+        let mut page = at_full_speed(seed);
+        let leader = page.model.live().leader().unwrap().id;
+        let mut others = page.model.members();
+        others.retain(|id| *id != leader);
+        for id in [leader, others[0], others[1]] {
+            page.send(Command::CrashOrStart(id));
+        }
+        page.wait(1_000.0);
+        let (id, goal) = [(others[2], Standing::Learner), (NodeId(6), Standing::Voter)][seed as usize % 2];
+        page.send(Command::SetStanding(id, goal));
+        page.wait(1_000.0);
+        page.send(Command::CancelChange);
+        page.wait(1_000.0);
+        page.send(Command::StartAll);
+        page.wait(4_000.0);
+        assert_ne!(page.model.live().configuration().standing(id), goal, "seed {seed}");
+
+        let live = lines(page.model.live_story());
+        let ending = live
+            .iter()
+            .position(|line| line.starts_with("The change is cancelled."));
+        let ending = ending.unwrap_or_else(|| panic!("seed {seed}: {live:#?}"));
+        let is_awaited = |line: &String| line.contains("not finished");
+        assert!(!live[ending..].iter().any(is_awaited), "seed {seed}: {live:#?}");
+        assert_eq!(story_of_file(&mut page), live, "seed {seed}");
+        let mut episodes = page.model.live_story().episodes().iter();
+        let cancelled = episodes.position(|it| it.title == "change cancelled").unwrap();
+        check_link(&mut page, (cancelled, cancelled), seed);
+    }
+}
+
+#[test]
+fn a_cancelled_change_that_the_leader_gets_anyway_is_told_as_done() {
+    for seed in 0..sweep::size(2, 30) {
+        let mut page = at_full_speed(seed);
+        let leader = page.model.live().leader().unwrap().id;
+        let id = page.dice.node(page.model.live(), |node| node.id != leader).unwrap();
+        page.send(Command::SetStanding(id, Standing::Learner));
+        page.send(Command::CancelChange);
+        page.wait(3_000.0);
+        assert_eq!(page.model.live().configuration().standing(id), Standing::Learner);
+        let story = page.model.live_story();
+        let mut sentences = story.episodes().iter().flat_map(|episode| &episode.sentences);
+        let is_done = sentences.any(|told| matches!(told.claim, Claim::Members { node, .. } if node == id));
+        let live = lines(story);
+        assert!(is_done, "seed {seed}: {live:#?}");
+        assert_eq!(story_of_file(&mut page), live, "seed {seed}");
+    }
 }

@@ -190,7 +190,7 @@ impl Oracle<'_> {
                 self.ever(*id, |state| matches!(state.status.role, Role::Candidate | Role::PreCandidate)) && self.is(*id, |own| !leads(own))
             }),
             // These only repeat the action.
-            C::Altered { .. } | C::Pending => true,
+            C::Altered { .. } | C::Pending | C::Cancelled => true,
             C::Stranded { operation, count, all, is_taken } => self.diary.calls.iter().any(|called| {
                 let side = called.beside.map(|id| self.diary.side_of(id)).unwrap_or_default();
                 let always_leads = |id: &NodeId| self.window(*id).all(|state| state.is_some_and(|own| leads(&own.status)));

@@ -195,6 +195,7 @@ impl<'a> Stage<'a> {
             ToldAct::Link { from, to, cut } => self.set_link(from, to, cut),
             ToldAct::Message(message, to, action) => UserAction::AlterMessage { to, message, action },
             ToldAct::GiveUp => UserAction::Simulate(SimulatedFault::GiveUp),
+            ToldAct::CancelChange => unreachable!("only the live cluster cancels a change"),
             // The faults of the scenario change the network, and `set_timing` the timers.
             ToldAct::Set(setting) => return self.diary.settings.push(setting),
             ToldAct::Admin(request) => {

@@ -154,6 +154,7 @@ impl Search<'_> {
             | C::AnsweredMany { .. }
             | C::Waits { .. }
             | C::Unfinished
+            | C::Cancelled
             | C::Recovered
             | C::VotesTooLate { .. }
             | C::Lags { .. }

@@ -58,7 +58,8 @@ impl Chain<'_> {
             | ToldAct::Set(_)
             | ToldAct::Recover
             | ToldAct::Message(..)
-            | ToldAct::GiveUp => None,
+            | ToldAct::GiveUp
+            | ToldAct::CancelChange => None,
         }
     }
 

@@ -238,6 +238,7 @@ impl Chain<'_> {
             | Told::Pending
             | Told::HandsOver { .. }
             | Told::Abandoned { .. }
+            | Told::Cancelled
             | Told::Recovered => return None,
             // No single recorded value stands for these.
             Told::Declines { .. } | Told::Unfinished | Told::Stretched { .. } | Told::Unseen => return None,
