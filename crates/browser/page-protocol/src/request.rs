@@ -109,6 +109,8 @@ pub enum ConfirmableAction {
     DeleteCluster(String),
     /// Starts all nodes again with the best log that is left: in the present, or else in a branch.
     Recover,
+    /// Deletes the saved runs of earlier visits that cannot be read.
+    DeleteUnreadableRuns,
 }
 
 /// The exports of a run.

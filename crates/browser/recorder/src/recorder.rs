@@ -295,6 +295,12 @@ impl Recorder {
             Request::Confirm(ConfirmableAction::UndoGoingBack) => self.recording.undo(),
             Request::Ask(ConfirmableAction::DeleteCluster(name)) => self.recording.ask_delete(name),
             Request::Confirm(ConfirmableAction::DeleteCluster(name)) => self.recording.delete_cluster(name),
+            Request::Ask(ConfirmableAction::DeleteUnreadableRuns) => {
+                self.files.ask_delete_unreadable_runs(&mut self.recording)
+            }
+            Request::Confirm(ConfirmableAction::DeleteUnreadableRuns) => {
+                self.files.delete_unreadable_runs(&mut self.recording)
+            }
             Request::Decline => {
                 self.recording.rollback.confirmation = None;
                 self.recording.view.panel_is_stale = true;

@@ -5,6 +5,7 @@
 //! cannot be overwritten.
 //!
 //! Only a person deletes a saved run. One that cannot be restored stays in the file, and a new one that does not fit gets a notice.
+//! If neither file can be read, the next file keeps their bytes in the same way. The page offers to delete what cannot be read.
 //!
 //! `lesson_start` names the first run of an open lesson that the learner has not changed. Its tree is not saved.
 
@@ -41,6 +42,10 @@ pub(super) struct PersistedRuns {
     files: Vec<TreeFile>,
     /// The saved runs that this visit has not restored. Each new file begins with them.
     unrestored: Vec<KeptRoot>,
+    /// For each of these, whether it cannot be read. The others only lack room.
+    is_unreadable: Vec<bool>,
+    /// Whether the last file has unreadable runs that a person has deleted since.
+    has_deleted_runs: bool,
     /// The limit for all run files together, in bytes.
     bytes_max: usize,
 }
@@ -58,6 +63,8 @@ impl Default for PersistedRuns {
             is_under_way: false,
             files: Vec::new(),
             unrestored: Vec::new(),
+            is_unreadable: Vec::new(),
+            has_deleted_runs: false,
             bytes_max: VISIT_BYTES_MAX,
         }
     }
@@ -100,7 +107,7 @@ impl RunFiles {
             return;
         }
         let trees = trees_of(recording, lesson_start);
-        if trees == persisted.written {
+        if !std::mem::take(&mut persisted.has_deleted_runs) && trees == persisted.written {
             return;
         }
         let packings: Vec<Packing> = trees
@@ -133,6 +140,7 @@ impl RunFiles {
         persisted.is_open
             && !persisted.written.is_empty()
             && !persisted.is_partial
+            && !persisted.has_deleted_runs
             && persisted.on_disk == persisted.number
             && persisted.writing.is_none()
             && trees_of(recording, lesson_start) == persisted.written

@@ -175,7 +175,7 @@ impl Recording {
         }
     }
 
-    pub(super) fn ask(&mut self, action: ConfirmableAction, text: String) {
+    pub(crate) fn ask(&mut self, action: ConfirmableAction, text: String) {
         self.rollback.confirmation = Some(Confirmation { action, text });
         self.view.panel_is_stale = true;
     }

@@ -67,7 +67,12 @@ impl Recording {
         match self.rollback.confirmation.as_ref().map(|question| &question.action) {
             Some(ConfirmableAction::GoLive) => self.ask_go_live(),
             Some(ConfirmableAction::UndoGoingBack) => self.ask_undo(),
-            Some(ConfirmableAction::DeleteCluster(_) | ConfirmableAction::Recover) | None => {}
+            Some(
+                ConfirmableAction::DeleteCluster(_)
+                | ConfirmableAction::Recover
+                | ConfirmableAction::DeleteUnreadableRuns,
+            )
+            | None => {}
         }
     }
 

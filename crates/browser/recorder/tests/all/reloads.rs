@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use node::epoch_record::EpochRecord;
-use page_protocol::{Bookmark, ExportKind, LIVE, LearnRequest, Request, RunId, RunSummary, ToRecorder};
+use page_protocol::{
+    Bookmark, ConfirmableAction, ExportKind, LIVE, LearnRequest, Request, RunId, RunSummary, ToRecorder,
+};
 use raft_core::NodeId;
 use recorder::FileCommand;
 use test_kit::page::{Page, notices, seeded_run};
@@ -331,18 +333,37 @@ fn runs_that_do_not_fit_stay_saved_and_return_when_there_is_room() {
     assert_eq!(browser.notices, [""; 0]);
 }
 
-#[test]
-fn a_run_of_a_newer_build_stays_saved() {
+fn change_first_version(file: &mut [u8], change: fn(u8) -> u8) {
     /// The length of magic number, version, number and checksum.
     const HEAD_BYTES: usize = 17;
-    let change_first_version = |file: &mut Vec<u8>, change: fn(u8) -> u8| {
-        let Some(magic) = file.windows(4).position(|bytes| bytes == b"FTQR") else {
-            return;
-        };
-        file[magic + 4] = change(file[magic + 4]);
-        let checksum = crc32fast::hash(&file[HEAD_BYTES..]).to_le_bytes();
-        file[HEAD_BYTES - 4..HEAD_BYTES].copy_from_slice(&checksum);
+    let Some(magic) = file.windows(4).position(|bytes| bytes == b"FTQR") else {
+        return;
     };
+    file[magic + 4] = change(file[magic + 4]);
+    let checksum = crc32fast::hash(&file[HEAD_BYTES..]).to_le_bytes();
+    file[HEAD_BYTES - 4..HEAD_BYTES].copy_from_slice(&checksum);
+}
+
+#[test]
+fn a_person_can_delete_a_run_that_cannot_be_read_and_the_others_stay() {
+    let mut browser = Browser::new();
+    browser.branch(LIVE).unwrap();
+    browser.save();
+    for file in &mut browser.files {
+        change_first_version(file, |version| version + 1);
+    }
+    browser.load();
+    assert!(browser.page.panel_text().contains("DeleteUnreadableRuns"));
+    browser.branch(LIVE).unwrap();
+    let texts = browser.texts();
+    browser.reload();
+    browser.wants(Request::Confirm(ConfirmableAction::DeleteUnreadableRuns));
+    browser.reload();
+    assert_eq!((browser.texts(), browser.notices), (texts, Vec::new()));
+}
+
+#[test]
+fn a_run_of_a_newer_build_stays_saved() {
     let mut browser = Browser::new();
     browser.branch(LIVE).unwrap();
     let mut all = browser.texts();

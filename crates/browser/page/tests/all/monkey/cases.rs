@@ -2,7 +2,7 @@
 
 use page::model::player::PlayerCommand;
 use page::model::{Command, Reply, ScriptCall};
-use page_protocol::LIVE;
+use page_protocol::{LIVE, Request};
 use raft_core::{NodeId, Standing};
 use story::{Claim, Tempo};
 use trace::UserAction;
@@ -150,4 +150,64 @@ fn a_cancelled_change_that_the_leader_gets_anyway_is_told_as_done() {
         assert!(is_done, "seed {seed}: {live:#?}");
         assert_eq!(story_of_file(&mut page), live, "seed {seed}");
     }
+}
+
+fn save_note(page: &mut Page, note: &str) {
+    let at = page.model.now();
+    page.wait(200.0);
+    page.send(PlayerCommand::LookAt(LIVE, at));
+    page.wait_for_recorder();
+    page.send(Request::Note(note.to_owned()));
+    page.wait(2_500.0);
+    assert!(page.model.panel().retained.is_saved);
+}
+
+fn reload(page: &mut Page) {
+    page.reload();
+    page.wait_until("the recorder", |page| page.model.panel().is_there);
+    page.wait(1_000.0);
+}
+
+fn has_notice(page: &Page, words: &str) -> bool {
+    page.model.notices().iter().any(|notice| notice.text.contains(words))
+}
+
+#[test]
+fn damaged_files_of_the_saved_visit_stay_until_the_person_deletes_them() {
+    let mut page = Page::calm(0, 1);
+    save_note(&mut page, "first");
+    save_note(&mut page, "second");
+    for file in &mut page.site.visits {
+        *file.last_mut().unwrap() ^= 1;
+    }
+    let damaged = page.site.visits.clone();
+    let count_kept = |page: &Page| {
+        let has = |file: &Vec<u8>, part: &Vec<u8>| file.windows(part.len()).any(|bytes| bytes == part);
+        let is_kept = |part: &&Vec<u8>| page.site.visits.iter().any(|file| has(file, part));
+        damaged.iter().filter(is_kept).count()
+    };
+    for note in ["third", "fourth"] {
+        reload(&mut page);
+        let is_told = has_notice(&page, "cannot be read");
+        save_note(&mut page, note);
+        assert_eq!((count_kept(&page), is_told), (2, true), "{note}");
+    }
+
+    reload(&mut page);
+    let question = page
+        .model
+        .panel()
+        .confirmation
+        .clone()
+        .expect("the page offers to delete them");
+    page.send(Request::Confirm(question.action));
+    page.wait(2_500.0);
+    assert_eq!(page.model.panel().confirmation, None);
+    reload(&mut page);
+    assert_eq!(page.model.notices(), &[]);
+    assert_eq!(page.model.panel().confirmation, None);
+    let notes = page.model.panel().runs.iter().flat_map(|run| &run.notes);
+    assert_eq!(Vec::from_iter(notes.map(|(_, note)| note)), ["third", "fourth"]);
+    save_note(&mut page, "fifth");
+    assert_eq!(count_kept(&page), 0);
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use page_protocol::{LIVE, RunId};
+use page_protocol::{ConfirmableAction, LIVE, RunId};
 
 use super::PersistedRuns;
 use super::packing::TreeFile;
@@ -11,7 +11,7 @@ use crate::files::RunFiles;
 use crate::files::opening::runs_of_file;
 use crate::recording::{RUNS_MAX, Recording};
 use crate::run::{LIVE_NAME, Run};
-use crate::run_file::visit::{self, KeptRoot};
+use crate::run_file::visit::{self, KeptRoot, VISIT_BYTES_MAX};
 use crate::run_file::{self, RunFileError};
 use crate::task::{Task, Yielder};
 
@@ -28,8 +28,8 @@ pub(super) struct Reopened {
     runs: Vec<Vec<Run>>,
     /// Whether some are not restored because there are too many.
     lacks_room: bool,
-    /// Why some cannot be read, if any cannot.
-    failed: Option<RunFileError>,
+    /// For each saved root, why it cannot be read, if it cannot.
+    failures: Vec<Option<RunFileError>>,
 }
 
 impl RunFiles {
@@ -40,10 +40,11 @@ impl RunFiles {
             .iter()
             .filter_map(|file| visit::read(file))
             .max_by_key(|(number, _)| *number);
-        let Some((number, saved)) = newest else {
+        let (number, saved) = newest.unwrap_or_else(|| (0, set_aside(files)));
+        if saved.is_empty() && number == 0 {
             persisted.is_open = true;
             return;
-        };
+        }
         persisted.number = number;
         persisted.on_disk = number;
         let room = RESTORED_MAX.saturating_sub(recording.runs.len());
@@ -52,9 +53,32 @@ impl RunFiles {
         });
         persisted.opening = Some(task);
     }
+
+    /// Asks a person whether to delete the saved runs that cannot be read, if there are any.
+    pub(crate) fn ask_delete_unreadable_runs(&self, recording: &mut Recording) {
+        self.persisted_runs.offer_deletion(recording);
+    }
+
+    /// Deletes the saved runs that cannot be read. Those that only lack room stay.
+    pub(crate) fn delete_unreadable_runs(&mut self, recording: &mut Recording) {
+        let persisted = &mut self.persisted_runs;
+        let stays = Vec::from_iter(persisted.is_unreadable.iter().map(|is_unreadable| !is_unreadable));
+        persisted.has_deleted_runs |= stays.contains(&false);
+        persisted.unrestored = selection(&persisted.unrestored, &stays);
+        persisted.is_unreadable = vec![false; persisted.unrestored.len()];
+        recording.rollback.confirmation = None;
+        recording.view.panel_is_stale = true;
+    }
 }
 
 impl PersistedRuns {
+    fn offer_deletion(&self, recording: &mut Recording) {
+        if self.is_unreadable.contains(&true) {
+            let text = "Delete the saved runs that cannot be read? This cannot be undone.";
+            recording.ask(ConfirmableAction::DeleteUnreadableRuns, text.to_owned());
+        }
+    }
+
     /// Adds the restored runs to those of this visit.
     pub(super) fn add_earlier_runs(
         &mut self,
@@ -65,6 +89,9 @@ impl PersistedRuns {
         self.is_open = true;
         let is_unrestored: Vec<bool> = reopened.runs.iter().map(Vec::is_empty).collect();
         self.unrestored = selection(&reopened.saved, &is_unrestored);
+        let failures = reopened.failures.iter().zip(&is_unrestored);
+        let of_unrestored = failures.filter(|(_, is_unrestored)| **is_unrestored);
+        self.is_unreadable = of_unrestored.map(|(why, _)| why.is_some()).collect();
         let first = recording.next_run;
         recording.next_run += reopened.runs.iter().map(Vec::len).sum::<usize>() as u32;
         let is_opened = |run: &&Run| run.branch.is_none() && run.id != LIVE && Some(run.id) != lesson_start;
@@ -107,13 +134,36 @@ impl PersistedRuns {
                     .to_owned(),
             );
         }
-        if let Some(why) = reopened.failed {
-            recording.notify(format!(
+        match reopened.failures.into_iter().flatten().next_back() {
+            // Only a file that was set aside is no run file.
+            Some(RunFileError::Foreign) => recording
+                .notify("The file with the runs of an earlier visit cannot be read. It stays saved.".to_owned()),
+            Some(why) => recording.notify(format!(
                 "Some runs of your last visit cannot be restored: {why}. They stay saved."
-            ));
+            )),
+            None => {}
+        }
+        if recording.rollback.confirmation.is_none() {
+            self.offer_deletion(recording);
         }
         recording.view.is_stale = true;
     }
+}
+
+/// Returns unreadable files of a visit as roots, so that each later file keeps their bytes.
+///
+/// They are two copies of one visit. The shorter one is left out if both do not fit.
+fn set_aside(mut files: Vec<Vec<u8>>) -> Vec<KeptRoot> {
+    files.retain(|file| !file.is_empty());
+    files.sort_by_key(|file| std::cmp::Reverse(file.len()));
+    if files.iter().map(Vec::len).sum::<usize>() > VISIT_BYTES_MAX {
+        files.truncate(1);
+    }
+    let root = |file| KeptRoot {
+        branched_from: None,
+        file,
+    };
+    files.into_iter().map(root).collect()
 }
 
 fn insert(recording: &mut Recording, runs: Vec<Run>) {
@@ -193,11 +243,11 @@ fn fitting(roots: &[KeptRoot], counts: &[usize], mut room: usize) -> Vec<bool> {
 
 /// Rebuilds the runs of the last visit. `room` is the number of runs that fit.
 async fn reopen(saved: Vec<KeptRoot>, room: usize, yielder: &Yielder) -> Reopened {
-    let mut failed = None;
+    let mut failures = Vec::from_iter(saved.iter().map(|_| None));
     let mut files = Vec::new();
-    for root in &saved {
+    for (root, failure) in saved.iter().zip(&mut failures) {
         let file = run_file::read_in_steps(&root.file, yielder).await;
-        files.push(file.map_err(|why| failed = Some(why)).ok());
+        files.push(file.map_err(|why| *failure = Some(why)).ok());
     }
     let counts: Vec<usize> = files
         .iter()
@@ -215,7 +265,7 @@ async fn reopen(saved: Vec<KeptRoot>, room: usize, yielder: &Yielder) -> Reopene
         if *fits && let Some(file) = file {
             match runs_of_file(&file, before, room, yielder).await {
                 Ok(opened) => runs = opened.runs,
-                Err(why) => failed = Some(why),
+                Err(why) => failures[all.len()] = Some(why),
             }
         }
         for run in &mut runs {
@@ -234,6 +284,6 @@ async fn reopen(saved: Vec<KeptRoot>, room: usize, yielder: &Yielder) -> Reopene
         saved,
         runs: all,
         lacks_room: fits.contains(&false),
-        failed,
+        failures,
     }
 }
