@@ -55,6 +55,7 @@ fn questions_and_undo() -> AnyView {
                 ConfirmableAction::UndoGoingBack => ("undo now".to_owned(), "Undo"),
                 ConfirmableAction::Recover => ("recover now".to_owned(), "Recover"),
                 ConfirmableAction::DeleteCluster(cluster) => (format!("delete-cluster {cluster}"), "Delete"),
+                ConfirmableAction::DeleteUnreadableRuns => ("delete-unreadable".to_owned(), "Delete"),
             };
             offers.push(item(format!("{name} {}", question.text), move || view! {
                 <div class="offer question" role="alert">
