@@ -21,6 +21,7 @@ use crate::run::{GOES_ON, Run};
 /// The most bytes of recorded inputs that the recorder replays for a story. The story of a longer run begins later.
 const TOLD_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// The most bytes that the recorder replays for the story of a saved visit. It tells a file only once, so it can afford a higher limit.
+/// A shown story exceeds it if the episodes of the person need that.
 const VISIT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// So many of the last episodes are sent, and so many of the person.
 const EPISODES_MAX: usize = 60;
@@ -178,16 +179,23 @@ impl Recording {
                 None => fork = part.left(),
             }
         }
-        self.replay(
-            run,
-            subject.shared_until.unwrap_or_default(),
-            subject.until,
-            &Recall::default(),
-        )
+        let (after, until) = (subject.shared_until.unwrap_or_default(), subject.until);
+        let after = self.beginning(run, after, until, self.before_clicks(run, after, until));
+        self.replay_after(run, after, until, &Recall::default())
     }
 
-    /// Returns the instant after which a story can begin, at the earliest `after`.
-    fn beginning(&self, run: &Run, after: Instant, until: Instant) -> Instant {
+    /// Returns the last instant before the clicks that the story of a visit tells, so that no load pushes them out.
+    fn before_clicks(&self, run: &Run, after: Instant, until: Instant) -> Option<Instant> {
+        run.journal.as_ref()?;
+        let (journal, first) = (self.journal(run, None, until), after.max(self.first_known(run)));
+        let clicks = journal
+            .actions(until)
+            .filter(|(at, action)| *at > first && action.author == Author::Person);
+        clicks.rev().take(EPISODES_MAX).last().map(|(at, _)| just_before(at))
+    }
+
+    /// Returns the instant after which a story can begin, at the earliest `after`. The limit of bytes does not move it beyond `latest`.
+    fn beginning(&self, run: &Run, after: Instant, until: Instant, latest: Option<Instant>) -> Instant {
         let parts = |from: Instant| (self.lineage(run, until)).filter(move |(_, until)| *until >= from);
         let bytes = |from| -> usize {
             let readers = parts(from).map(|(run, until)| run.checked_run.tape.reader(from.max(run.left()), until));
@@ -202,6 +210,7 @@ impl Recording {
         while until.since(from) > GOES_ON && bytes(from) > bytes_max {
             from = from + Duration(until.since(from).0 / 2);
         }
+        let from = from.min(latest.unwrap_or(from));
         let first = parts(from).last().map_or(run, |(first, _)| first);
         // A recovery, or the click that starts the first node, comes before the first state.
         let mut clicks = first
@@ -215,7 +224,10 @@ impl Recording {
     }
 
     fn replay(&self, run: &Run, after: Instant, until: Instant, recall: &Recall) -> Replay {
-        let after = self.beginning(run, after, until);
+        self.replay_after(run, self.beginning(run, after, until, None), until, recall)
+    }
+
+    fn replay_after(&self, run: &Run, after: Instant, until: Instant, recall: &Recall) -> Replay {
         let parts = Vec::from_iter(self.lineage(run, until).filter(|(_, until)| *until >= after));
         let first = parts.last().map_or(run, |(first, _)| first);
         let (mut teller, nodes) = self.teller_at(first, after);

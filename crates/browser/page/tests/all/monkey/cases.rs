@@ -1,5 +1,6 @@
 //! Single visits to the real model, for what a monkey would hardly reach.
 
+use page::model::load::{LoadCommand, Plan};
 use page::model::player::PlayerCommand;
 use page::model::{Command, Reply, ScriptCall};
 use page_protocol::{LIVE, Request};
@@ -210,4 +211,23 @@ fn damaged_files_of_the_saved_visit_stay_until_the_person_deletes_them() {
     assert_eq!(Vec::from_iter(notes.map(|(_, note)| note)), ["third", "fourth"]);
     save_note(&mut page, "fifth");
     assert_eq!(count_kept(&page), 0);
+}
+
+/// The inputs of this load exceed what the recorder replays for a story without clicks.
+#[test]
+fn the_file_of_a_long_load_tells_the_episodes_of_the_person_before_it() {
+    let mut page = at_full_speed(0);
+    let plan = Plan {
+        rate: 5_000,
+        ..page.model.load().plan
+    };
+    page.send(Command::Load(LoadCommand::SetPlan(plan)));
+    page.send(Command::Load(LoadCommand::StartOrStop));
+    page.wait(40_000.0);
+    page.send(Command::Load(LoadCommand::StartOrStop));
+    page.wait(1_000.0);
+    let push = last_own_episode(&page.model).unwrap().sentences.iter();
+    let push = Vec::from_iter(push.map(|told| told.claim.to_string()));
+    let of_file = story_of_file(&mut page);
+    assert!(of_file.windows(push.len()).any(|lines| lines == push), "{of_file:#?}");
 }
