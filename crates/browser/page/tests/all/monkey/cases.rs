@@ -4,7 +4,7 @@ use page::model::load::{LoadCommand, Plan};
 use page::model::player::PlayerCommand;
 use page::model::{Command, Reply, ScriptCall};
 use page_protocol::{LIVE, Request};
-use raft_core::{NodeId, Standing};
+use raft_core::{LogIndex, NodeId, Standing, Term};
 use story::{Claim, Tempo};
 use trace::UserAction;
 
@@ -230,4 +230,32 @@ fn the_file_of_a_long_load_tells_the_episodes_of_the_person_before_it() {
     let push = Vec::from_iter(push.map(|told| told.claim.to_string()));
     let of_file = story_of_file(&mut page);
     assert!(of_file.windows(push.len()).any(|lines| lines == push), "{of_file:#?}");
+}
+
+#[test]
+fn a_node_that_has_a_term_but_no_entry_breaks_no_guarantee_after_a_reload() {
+    for seed in 0..sweep::size(3, 50) {
+        let mut page = at_full_speed(seed);
+        let id = NodeId(6);
+        page.send(Command::SetStanding(id, Standing::Learner));
+        let has_term = |page: &Page| page.model.live().node(id).is_some_and(|node| node.term() > Term(0));
+        let end_ms = page.wall_ms + 2_000.0;
+        while !has_term(&page) && page.wall_ms < end_ms {
+            page.frame(0.5);
+        }
+        assert!(has_term(&page), "seed {seed}");
+        // It flushes the term, and its first entries are still on their way.
+        page.frame(5.0);
+        assert_eq!(page.model.live().node(id).unwrap().last_index(), LogIndex::ZERO);
+        // The next page finds its files only when it starts the node, so the checkers begin without it.
+        let (key, files) = page.site.logs.pop_last().unwrap();
+        assert_eq!(key.1, id);
+        page.site.settings.start_all = false;
+        reload(&mut page);
+        page.site.logs.insert(key, files);
+        page.send(UserAction::Start(id));
+        page.wait(2_000.0);
+        assert!(page.model.live().node(id).unwrap().last_index() > LogIndex::ZERO);
+        assert_eq!(page.model.panel().verdict.violation, None, "seed {seed}");
+    }
 }
