@@ -182,7 +182,7 @@ impl<'a> WhatIfs<'a> {
         for (at, act, mark) in self.actions_after(branch.left(), change) {
             branch.extend(at);
             match mark {
-                Some(mark) => branch.act_with(mark, &act),
+                Some(mark) => branch.act_with(mark, &branch.in_turn(&act)),
                 None => branch.act(&act),
             }
         }
