@@ -238,13 +238,13 @@ pub(crate) async fn keep_runs(home: &str, number: u64, bytes: &[u8]) -> Result<(
     write(home, RUNS_FILES[(number % 2) as usize], &[(0, bytes)], true).await
 }
 
-/// Returns the contents of both files of the saved visit, as far as they can be read.
-pub(crate) async fn kept_runs(home: &str) -> Vec<Vec<u8>> {
+/// Returns the contents of both files of the saved visit, as far as they exist.
+pub(crate) async fn kept_runs(home: &str) -> Result<Vec<Vec<u8>>, Failure> {
     let mut found = Vec::new();
     for name in RUNS_FILES {
-        found.extend(read(home, name).await.ok().flatten());
+        found.extend(read(home, name).await?);
     }
-    found
+    Ok(found)
 }
 
 /// Deletes the files of epochs that are neither in force nor needed to undo the last rollback. A file that a terminating Worker still has open is

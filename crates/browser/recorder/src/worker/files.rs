@@ -46,7 +46,13 @@ impl Host {
             let earlier = cluster_files::kept_runs(&home).await;
             host.with(|recorder| {
                 recorder.recording.set_epoch_record(record, beside);
-                recorder.restore_earlier_runs(earlier);
+                match earlier {
+                    Ok(files) => recorder.restore_earlier_runs(files),
+                    // Saving begins only after restoring, so nothing overwrites these files.
+                    Err(why) => recorder.recording.notify(format!(
+                        "The runs of your last visit were not restored: {why}. They stay saved, and new runs are not saved until you reload the page."
+                    )),
+                }
             });
             host.frame();
         });
