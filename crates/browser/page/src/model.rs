@@ -7,18 +7,23 @@
 //! instant, live or past, and what a person does applies to this instant.
 //!
 //! The first election needs only `fleet`, `nodes`, `node_messages`, `time` and `rollback`. All other parts are fetched with the views:
-//! see [`Model::load_later_parts`].
+//! see [`Model::load_later_parts`] and [`Model::load_question_parts`].
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 mod actions;
+mod address;
 mod alarms;
 mod calls;
 mod clients;
 mod command;
 mod console;
+pub mod editor;
 mod effect;
 mod fleet;
+mod frames;
+pub mod given_logs;
+mod history;
 mod home;
 mod input;
 mod later;
@@ -31,14 +36,18 @@ mod narration;
 mod node_messages;
 mod nodes;
 pub mod player;
+mod questions;
 mod recorder_link;
 mod recorder_messages;
 mod rollback;
 mod scripts;
+pub mod searches;
 mod settings;
 mod shared_run;
 mod shown;
+mod storage;
 mod time;
+pub mod why;
 mod you;
 
 use node::clock::{Clock, ClockSetting};
@@ -48,14 +57,16 @@ use rand::{Rng, SeedableRng};
 use story::Tempo;
 use story::cluster::Cluster;
 
+pub use self::address::{Address, Fragment, LinkKind, Step, Topic};
 use self::alarms::{Alarm, Alarms};
 pub use self::clients::Clients;
 pub use self::command::Command;
-pub use self::effect::{Changes, Effect, LaterEffect, Output, Picture, Reply, Ticket};
+pub use self::effect::{Changes, EditorPart, Effect, LaterEffect, Output, Picture, Reply, Searcher, Ticket};
 pub use self::home::Home;
-pub use self::input::{Browser, Input, LaterInput, Opening};
+pub use self::input::{Browser, Input, LaterInput, Opening, Room};
+pub use self::questions::QuestionCommand;
 pub use self::scripts::ScriptCall;
-pub use self::shared_run::{LinkKind, SharedRun};
+pub use self::shared_run::SharedRun;
 pub use self::time::STEP;
 use crate::state::notices::Notice;
 use crate::state::panel::Panel;
@@ -102,7 +113,14 @@ pub struct Model {
     lessons: lessons::Lessons,
     shared_run: Option<SharedRun>,
     layout: layout::Layout,
+    history: history::History,
+    storage: storage::StorageWatch,
+    editor: editor::Editor,
+    why: Option<why::Why>,
+    searches: searches::Searches,
+    logs_setup: given_logs::LogsSetup,
     later: Option<later::LaterParts>,
+    questions: Option<questions::QuestionParts>,
     /// Whether the shell was asked for [`Input::TaskEnded`].
     awaits_end_of_task: bool,
     /// Whether something has changed that no frame has shown yet.
@@ -149,7 +167,14 @@ impl Model {
             lessons: lessons::Lessons::default(),
             shared_run: None,
             layout: layout::Layout::new(opening.unfolded),
+            history: history::History::default(),
+            storage: storage::StorageWatch::default(),
+            editor: editor::Editor::default(),
+            why: None,
+            searches: searches::Searches::default(),
+            logs_setup: given_logs::LogsSetup::default(),
             later: None,
+            questions: None,
             awaits_end_of_task: false,
             has_unseen_changes: true,
             output: Output::default(),
@@ -183,6 +208,7 @@ impl Model {
             Input::Browser(browser) => self.browser = browser,
             Input::Returned => {
                 self.serve_clients();
+                self.set_alarm(Alarm::Storage, 0.0);
                 self.touch();
             }
             Input::Tick => self.ring_alarms(),
@@ -233,6 +259,7 @@ impl Model {
     /// Notes a visible change that no command has caused. Each command counts as one by itself.
     fn touch(&mut self) {
         self.has_unseen_changes = true;
+        self.storage.has_news = true;
         self.output.changes.picture = Picture::Lively;
     }
 

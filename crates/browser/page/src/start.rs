@@ -4,14 +4,13 @@
 
 use wasm_bindgen::prelude::*;
 
-use crate::model::{Browser, Input, LinkKind, Opening};
+use crate::model::{Browser, Input, LinkKind, Opening, Topic};
 use crate::shell::host::{self, model};
 use crate::shell::layout::{self, Preset};
-use crate::shell::learn::learning::Topic;
 use crate::shell::nodes::{cluster_slot, other_cluster, previous_page};
 use crate::shell::sharing::link;
 use crate::shell::signals::signals;
-use crate::shell::{browser, effects, frames, storage_watch, stored_settings};
+use crate::shell::{address, browser, effects, frames, stored_settings};
 use crate::views::layout::lazy_views;
 use crate::views::ring::painter;
 
@@ -30,7 +29,7 @@ pub async fn open_page() -> Result<(), JsValue> {
 async fn open() -> Result<(), String> {
     if link().is_some() {
         browser::show_start_message("Opening the shared run…");
-    } else if matches!(Topic::in_address(), Topic::Named(_) | Topic::Linked(_)) {
+    } else if matches!(address::read().topic(), Topic::Named(_) | Topic::Linked(_)) {
         browser::show_start_message("Opening the lesson…");
     }
     let (mut home, refused) = cluster_slot::acquire().await;
@@ -56,6 +55,7 @@ async fn open() -> Result<(), String> {
         browser: Browser {
             has_processes: browser::processes().is_some(),
             has_fixed_speed: stored_settings::address_has("speed"),
+            processors: browser::window().navigator().hardware_concurrency() as u32,
             ..Browser::default()
         },
     };
@@ -71,7 +71,6 @@ async fn open() -> Result<(), String> {
             "The run in this address was not opened: with record=no there is no recorder. Remove record=no from the address to see the run.".to_owned(),
         );
     }
-    storage_watch::watch_files();
     for text in [before, refused, changed].into_iter().flatten() {
         host::notify(text);
     }

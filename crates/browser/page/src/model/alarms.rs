@@ -25,6 +25,12 @@ pub(super) enum Alarm {
     MemberChanges,
     /// Refuses the questions to a recorder that has not started.
     RecorderStart,
+    /// Stores the shown instant in the browser's history.
+    History,
+    /// Checks the files and the free space.
+    Storage,
+    /// Asks for the outcomes of the shown run again.
+    Outcomes,
 }
 
 /// The alarms that are set, each with its wall time in milliseconds.

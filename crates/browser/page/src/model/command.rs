@@ -1,19 +1,23 @@
 //! What a person or a script can ask of the page.
 
-use page_protocol::{Bookmark, Gesture, LearnRequest, LessonFile, Question, Request, RunId, TeachRequest, ToRecorder};
+use page_protocol::{Bookmark, Gesture, LearnRequest, LessonFile, Question, Request, TeachRequest, ToRecorder};
 use raft_core::{NodeId, Options, Rule, Standing};
 use story::cluster::Node;
-use story::flights::Flight;
 use story::journal::QueueName;
 use story::{Suggestion, Tempo};
 use trace::UserAction;
 
 use super::Model;
+use super::address::LinkKind;
+use super::editor::EditorCommand;
 use super::effect::{LaterEffect, Ticket};
+use super::given_logs::LogsCommand;
 use super::load::LoadCommand;
 use super::player::PlayerCommand;
+use super::questions::QuestionCommand;
 use super::scripts::ScriptCall;
-use super::shared_run::LinkKind;
+use super::searches::SearchCommand;
+use super::why::WhyCommand;
 use crate::state::folds::{Part, Unfolded};
 use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::notices::Notice;
@@ -148,8 +152,10 @@ pub enum Command {
     CloseLesson,
     /// Sends a request about the open lesson.
     Learn(LearnRequest),
-    /// Sends a request of the lesson editor.
+    /// Has the recorder read, preview, save or share a lesson that is not in the gallery.
     Teach(TeachRequest),
+    /// Works in the lesson editor.
+    Editor(EditorCommand),
     /// Tells the recorder whether the steps of lessons jump to their instants.
     SendMotionPreference,
 
@@ -171,10 +177,16 @@ pub enum Command {
     Fold(Part),
     /// Shows the page as an address or a link wants it, but stores nothing.
     UsePreset(Tempo, Unfolded),
-    /// Lights a message of a run with these words, or none.
-    LightMessage(Option<(RunId, Flight, String)>),
     /// Removes a notice.
     Dismiss(Notice),
+
+    /// Asks *Why?*, searches, or sets up logs.
+    Question(QuestionCommand),
+    /// Closes the card of *Why?*.
+    CloseWhy {
+        /// Whether the page returns to the instant from which the answer has led away.
+        returns: bool,
+    },
 
     /// Carries out the call of a script.
     Script(Ticket, ScriptCall),
@@ -244,7 +256,10 @@ impl Model {
             Command::Request(request) => self.pass_on(request),
             Command::Timeline(gesture) => self.send_to_recorder(ToRecorder::Timeline(gesture)),
             Command::Ask(ticket, question) => self.ask(ticket, question),
-            Command::AskAboutShown(ticket, question) => self.ask_about_shown(ticket, question),
+            Command::AskAboutShown(ticket, question) => {
+                self.tell_what_is_seen();
+                self.ask(ticket, question);
+            }
             Command::SaveState(id) if self.shown().node(id).is_some_and(Node::is_up) => {
                 self.save(Request::SaveState(id));
             }
@@ -268,7 +283,8 @@ impl Model {
             Command::OpenNextDare { except } => self.open_next_dare(except),
             Command::CloseLesson => self.close_lesson(),
             Command::Learn(request) => self.learn(request),
-            Command::Teach(request) => self.teach(request),
+            Command::Teach(request) => self.ask_for_teacher(request),
+            Command::Editor(command) => self.command_editor(command),
             Command::SendMotionPreference => self.send_motion_preference(),
 
             Command::Select(selection) => self.select(selection),
@@ -286,15 +302,21 @@ impl Model {
                 self.tempo = tempo;
                 self.set_unfolded(unfolded);
             }
-            Command::LightMessage(lit) => self.light_message(lit),
             Command::Dismiss(notice) => self.layout.notices.retain(|kept| *kept != notice),
+
+            Command::Question(command) => {
+                if let Some(parts) = self.questions {
+                    (parts.carry_out)(self, command);
+                }
+            }
+            Command::CloseWhy { returns } => self.close_why(returns),
 
             Command::Script(ticket, call) => self.handle_script_call(ticket, call),
         }
     }
 
     /// Sends a person's request to the recorder, and forgets what it ends on the page.
-    fn pass_on(&mut self, request: Request) {
+    pub(super) fn pass_on(&mut self, request: Request) {
         if request == Request::CancelOpening {
             self.stop_awaiting_lesson();
             self.give_up_shared_run();
@@ -328,5 +350,29 @@ impl From<Request> for Command {
 impl From<LearnRequest> for Command {
     fn from(request: LearnRequest) -> Command {
         Command::Learn(request)
+    }
+}
+
+impl From<EditorCommand> for Command {
+    fn from(command: EditorCommand) -> Command {
+        Command::Editor(command)
+    }
+}
+
+impl From<WhyCommand> for Command {
+    fn from(command: WhyCommand) -> Command {
+        Command::Question(QuestionCommand::Why(command))
+    }
+}
+
+impl From<SearchCommand> for Command {
+    fn from(command: SearchCommand) -> Command {
+        Command::Question(QuestionCommand::Search(command))
+    }
+}
+
+impl From<LogsCommand> for Command {
+    fn from(command: LogsCommand) -> Command {
+        Command::Question(QuestionCommand::Logs(command))
     }
 }

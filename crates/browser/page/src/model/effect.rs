@@ -5,10 +5,11 @@ use std::sync::Arc;
 use node::batch::Batch;
 use node::clock::ClockSetting;
 use node::protocol::{Boot, ToNode};
-use page_protocol::{About, Answer, Bookmark, Resumed, TeachReport, ToRecorder};
+use page_protocol::{About, Answer, Bookmark, LessonFile, LinkUse, Resumed, ToRecorder};
 use raft_core::{Instant, LogIndex, NodeId};
 use story::Tempo;
 
+use super::address::{Step, Topic};
 use crate::state::queue::results::{ResultLine, ResultOutcome};
 use crate::state::settings::Settings;
 
@@ -32,6 +33,14 @@ pub struct Changes {
     pub panel: bool,
     /// The story.
     pub story: bool,
+    /// The card of *Why?*.
+    pub why: bool,
+    /// The searches.
+    pub searches: bool,
+    /// *Set up logs*.
+    pub given_logs: bool,
+    /// The lesson editor.
+    pub editor: bool,
 }
 
 /// How much the stage has changed.
@@ -84,8 +93,6 @@ pub enum Effect {
         /// The browser's reason.
         why: String,
     },
-    /// Explains the lack of disk space, until every node has some again.
-    ExplainLackOfRoom,
     /// Shows a notice if the host has a newer build of the page.
     CheckForNewBuild,
     /// Says a sentence to screen readers.
@@ -164,14 +171,90 @@ pub enum LaterEffect {
     FetchLessons,
     /// Adds a card to the gallery.
     ShowCard(String, About),
-    /// Passes a report to the lesson editor.
-    ToEditor(TeachReport),
+    /// Opens a lesson with [`super::Command::OpenLesson`] and its stored bookmark.
+    OpenAtBookmark(LessonFile),
+    /// Copies the link to a lesson. A lesson that is too long has no Base64 characters.
+    CopyLinkToLesson(Option<String>, LinkUse),
+    /// Stores the draft of a lesson, or answers with [`super::LaterInput::DraftNotStored`].
+    StoreDraft(String),
+    /// Stores for a reload whether this tab shows the editor.
+    StoreEditorOpen(bool),
+    /// Moves the focus to a part of the editor.
+    FocusEditor(EditorPart),
+    /// Stores the text of *Set up logs* for the next visit.
+    StoreLogs(String),
+    /// Removes the link from the address if it has these logs.
+    RemoveLinkToLogs(String),
     /// Saves the file that has come with the recorder's messages, under this name.
     SaveFile(String),
     /// Puts the link to a run into the address, and copies it.
     CopyLinkToRun(String),
     /// Removes the link from the address.
     RemoveLink,
+    /// Answers with [`super::LaterInput::Address`].
+    ReadAddress,
+    /// Adds an entry to the browser's history. It has the address of the current one.
+    AddStep {
+        /// What it shows.
+        step: Step,
+        /// Whether its address keeps the part after the `#`.
+        keeps_fragment: bool,
+    },
+    /// Stores what the current entry shows.
+    ReplaceStep(Step),
+    /// Changes its address, so that it names this topic.
+    NameTopic(Topic),
+    /// Opens the run in the address with [`super::Command::OpenLink`].
+    OpenRunOfAddress,
+    /// Answers with [`super::LaterInput::MissingFiles`].
+    LookForFiles {
+        /// The directory of the logs.
+        directory: String,
+        /// The nodes that should have files there, each with the number of its boot.
+        nodes: Vec<(NodeId, u32)>,
+    },
+    /// Answers with [`super::LaterInput::Room`].
+    MeasureRoom,
+    /// Starts one more Worker for a search. The first one has position 0.
+    StartSearcher {
+        /// The number of the search, for [`super::LaterInput::Searched`].
+        search: u32,
+        /// Its kind.
+        searcher: Searcher,
+    },
+    /// Gives such a Worker a job.
+    ToSearcher {
+        /// The position of the Worker.
+        position: usize,
+        /// The cluster or the run from which it searches.
+        state: Arc<[u8]>,
+        /// The encoded job.
+        job: Vec<u8>,
+    },
+    /// Ends all these Workers.
+    EndSearchers,
+}
+
+/// What the Worker of a search does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Searcher {
+    /// Tries random futures, and reports until one reaches the goal.
+    Futures,
+    /// Continues a run with other seeds, and reports once for each job.
+    Seeds,
+    /// Searches all states.
+    AllStates,
+}
+
+/// A part of the lesson editor that can have the focus.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EditorPart {
+    /// The whole panel.
+    Whole,
+    /// The first field of a step.
+    StepTitle,
+    /// The button *Add a step*.
+    AddButton,
 }
 
 /// The number that joins a question or a call of a script with its answer. The caller counts these numbers up.

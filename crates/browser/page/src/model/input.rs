@@ -7,6 +7,7 @@ use page_protocol::{Bookmark, FromRecorder, LessonFile, Resumed};
 use raft_core::{Instant, NodeId};
 use story::Tempo;
 
+use super::address::Address;
 use super::command::Command;
 use super::home::Home;
 use crate::state::folds::Unfolded;
@@ -49,6 +50,19 @@ pub struct Browser {
     pub is_hidden: bool,
     /// Whether the dialog *Settings* covers the stage.
     pub shows_settings: bool,
+    /// The number of processors.
+    pub processors: u32,
+}
+
+/// What the browser says about the space for this site.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Room {
+    /// How much the site may store.
+    pub quota_bytes: Option<f64>,
+    /// How much it has stored.
+    pub used_bytes: Option<f64>,
+    /// Whether the browser may delete the data, and would ask the person whether to keep it.
+    pub can_ask_to_keep: bool,
 }
 
 /// One event of the page.
@@ -125,6 +139,34 @@ pub enum LaterInput {
     FoundEpoch(Result<Epoch, String>),
     /// Answers [`super::LaterEffect::FetchLessons`]: each file with its stored bookmark, or `None` if they did not arrive.
     Lessons(Option<Vec<(LessonFile, Bookmark)>>),
+    /// Answers [`super::LaterEffect::ReadAddress`].
+    Address(Address),
+    /// One of the browser's buttons, or a person's link, has led to this entry of the history.
+    Navigated(Address),
+    /// That entry has another fragment than the one before.
+    NewFragment(Address),
+    /// Answers [`super::LaterEffect::LookForFiles`].
+    MissingFiles {
+        /// The directory of the logs.
+        directory: String,
+        /// Those of the nodes that have no files there.
+        nodes: Vec<(NodeId, u32)>,
+    },
+    /// Answers [`super::LaterEffect::MeasureRoom`].
+    Room(Room),
+    /// The draft that the browser has stored. Another tab may have changed it.
+    StoredDraft(Option<String>),
+    /// [`super::LaterEffect::StoreDraft`] has failed, and the browser still has this text.
+    DraftNotStored(Option<String>),
+    /// The report of a search's Worker.
+    Searched {
+        /// The number of the search.
+        search: u32,
+        /// The position of the Worker.
+        position: usize,
+        /// The report; `None` if the Worker has failed.
+        report: Option<Vec<u8>>,
+    },
 }
 
 impl From<Command> for Input {

@@ -42,6 +42,7 @@ impl Model {
         });
         self.request(Request::SendStories(true));
         self.start_story();
+        self.set_alarm(Alarm::Storage, 0.0);
     }
 
     /// Calls one of the later parts, if they have arrived.
@@ -63,6 +64,27 @@ impl Model {
             LaterInput::Wiped(id, outcome) => self.wiped(id, outcome),
             LaterInput::FoundEpoch(found) => self.found_epoch(found),
             LaterInput::Lessons(files) => self.lessons_arrived(files),
+            LaterInput::Address(address) => self.update_history(&address),
+            LaterInput::Navigated(address) => self.show_step_of(&address),
+            LaterInput::NewFragment(address) => self.open_fragment(address),
+            LaterInput::MissingFiles { directory, nodes } => self.note_missing_files(&directory, nodes),
+            LaterInput::Room(room) => self.note_room(room),
+            LaterInput::StoredDraft(stored) => self.read_stored_draft(stored),
+            LaterInput::DraftNotStored(stored) => self.draft_was_not_stored(stored),
+            LaterInput::Searched {
+                search,
+                position,
+                report,
+            } => {
+                if let Some(parts) = self.questions {
+                    (parts.receive_report)(self, search, position, report);
+                }
+            }
+        }
+        self.close_why_of_other_tab();
+        // One click can close the gallery and open a lesson. That is one step of the history.
+        if self.has_topic_news() && !self.awaits_lesson() {
+            self.await_end_of_task();
         }
     }
 
@@ -79,6 +101,9 @@ impl Model {
             Alarm::Submits => self.answer_overdue_submits(),
             Alarm::MemberChanges => self.answer_overdue_changes(),
             Alarm::RecorderStart => self.refuse_early_questions(),
+            Alarm::History => self.store_current_step(),
+            Alarm::Storage => self.watch_storage(),
+            Alarm::Outcomes => self.follow_questions(),
         }
     }
 
@@ -90,6 +115,7 @@ impl Model {
     fn end_task(&mut self) {
         self.send_move();
         self.end_gesture();
+        self.follow_history();
     }
 
     fn prepare_frame(&mut self) {
@@ -99,6 +125,8 @@ impl Model {
         self.pace_frame();
         self.check_lateness();
         self.follow_messages();
+        self.follow_history();
+        self.follow_questions();
         if std::mem::take(&mut self.has_unseen_changes) {
             self.note_your_place();
         }

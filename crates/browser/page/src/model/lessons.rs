@@ -7,6 +7,7 @@ use raft_core::Rule;
 use trace::UserAction;
 
 use super::Model;
+use super::address::Topic;
 use super::effect::LaterEffect;
 use super::player::PlayerCommand;
 use crate::state::learn::task_features::TaskFeatures;
@@ -21,6 +22,12 @@ pub(super) struct Lessons {
     /// Whether the gallery was opened, and its cards are not asked for yet.
     wants_cards: bool,
     has_cards: bool,
+    /// The names of the files of the gallery, once they have arrived.
+    in_gallery: Vec<String>,
+    /// The names of the lessons from files and links, with the Base64 characters of their links unless they are too many.
+    own: Vec<(String, Option<String>)>,
+    /// Increases when the open lesson or its step changes.
+    changes: u32,
     /// The number of the cues that are not outdated.
     cue_number: u32,
     task_features: TaskFeatures,
@@ -65,6 +72,37 @@ impl Model {
     /// Reports whether the gallery covers the stage.
     pub fn shows_gallery(&self) -> bool {
         self.lessons.shows_gallery
+    }
+
+    /// Returns the name of the open lesson, if it is one of the gallery.
+    pub fn name_in_gallery(&self) -> Option<&String> {
+        let (view, mut names) = (self.lessons.open.as_ref()?, self.lessons.in_gallery.iter());
+        names.find(|name| name.eq_ignore_ascii_case(&view.name))
+    }
+
+    /// Returns `Some` if the open lesson is from a file or link, with the Base64 characters of its link unless they are too many.
+    pub fn link_of_own_lesson(&self) -> Option<&Option<String>> {
+        let view = self.lessons.open.as_ref()?;
+        Some(&self.lessons.own.iter().find(|(name, _)| *name == view.name)?.1)
+    }
+
+    /// Notes that a lesson comes from a file or link.
+    pub(super) fn add_own_lesson(&mut self, name: String, base64: Option<String>) {
+        if self.lessons.own.iter().all(|(known, _)| *known != name) {
+            self.lessons.own.push((name, base64));
+        }
+    }
+
+    /// Returns what the page is about when the gallery is closed.
+    pub(super) fn topic_of_lesson(&self) -> Topic {
+        let linked = || self.link_of_own_lesson()?.clone().map(Topic::Linked);
+        let named = self.name_in_gallery().cloned().map(Topic::Named);
+        named.or_else(linked).unwrap_or(Topic::Runs)
+    }
+
+    /// Returns a value that changes with the open lesson, its step and the gallery.
+    pub(super) fn lesson_changes(&self) -> (u32, bool) {
+        (self.lessons.changes, self.lessons.shows_gallery)
     }
 
     /// Returns the open lesson if the page shows its run.
@@ -135,6 +173,7 @@ impl Model {
             self.change_live_options(&|options| options.features = next);
         }
         let before = self.lessons.open.take();
+        self.lessons.changes += u32::from(before != view);
         // A report without a lesson can be about the one before, so the wait for the next one goes on.
         if let Some(view) = &view {
             let same = before.filter(|before| before.name == view.name);
@@ -281,6 +320,7 @@ impl Model {
                 return self.notify(why);
             }
         };
+        self.lessons.in_gallery = files.iter().map(|(file, _)| file.name.clone()).collect();
         if wants_cards {
             for (file, _) in &files {
                 self.learn(LearnRequest::Describe(file.clone()));

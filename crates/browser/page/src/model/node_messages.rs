@@ -9,6 +9,7 @@ use raft_core::{Event, NodeId, Options};
 use rand::Rng;
 
 use super::Model;
+use super::alarms::Alarm;
 use super::effect::{Effect, Ticket};
 use super::nodes::Fault;
 use crate::state::settings::lateness::{Lateness, TooBusy};
@@ -171,7 +172,7 @@ impl Model {
     /// Stores that a node has no disk space, or has some again.
     fn room_changed(&mut self, id: NodeId, lacking: Option<String>) {
         if lacking.is_some() {
-            self.effect(Effect::ExplainLackOfRoom);
+            self.set_alarm(Alarm::Storage, 0.0);
         } else {
             // The flush took long because it waited for space, not because the disk is slow.
             self.forget_slow_disks();

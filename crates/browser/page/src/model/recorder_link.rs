@@ -2,8 +2,10 @@
 //!
 //! The recorder is a Worker of its own. It stores the inputs of every node, checks what the nodes do, and rebuilds any instant.
 
+use node::codec;
 use page_protocol::{Answer, Question, Request, Seen, ToRecorder};
 use raft_core::{Instant, NodeId};
+use serde::de::DeserializeOwned;
 use trace::ClientEvent;
 
 use super::Model;
@@ -24,12 +26,19 @@ pub(super) struct RecorderLink {
     pub(super) failure: Option<&'static str>,
     client_events: Vec<(Instant, u16, ClientEvent)>,
     questions: Vec<OpenQuestion>,
+    /// The last result of [`Model::next_question_number`].
+    last_number: u32,
 }
+
+/// What a part of the model does with the answer to its own question.
+type Then = Box<dyn FnOnce(&mut Model, Answer)>;
 
 struct OpenQuestion {
     ticket: Ticket,
     /// The node that must report its state before the recorder can answer.
     awaited: Option<NodeId>,
+    /// Without this, the answer is the reply to the ticket.
+    then: Option<Then>,
 }
 
 impl Model {
@@ -58,11 +67,9 @@ impl Model {
     /// Ends the recorder for good, and refuses all open questions.
     pub(super) fn end_recorder(&mut self, why: &'static str) {
         self.later_effect(LaterEffect::EndRecorder);
+        (self.recorder.failure, self.recorder.is_ready) = (Some(why), false);
+        self.recorder.client_events.clear();
         self.refuse_questions(why, &|_| true);
-        self.recorder = RecorderLink {
-            failure: Some(why),
-            ..RecorderLink::default()
-        };
     }
 
     pub(super) fn send_to_recorder(&mut self, message: ToRecorder) {
@@ -108,19 +115,57 @@ impl Model {
         }
     }
 
-    /// Asks about the shown instant. If that is the present, the answer takes into account all that the page shows.
-    pub(super) fn ask_about_shown(&mut self, ticket: Ticket, question: Question) {
+    /// Returns a new number, by which a part of the model knows whether an answer is still wanted.
+    pub(super) fn next_question_number(&mut self) -> u32 {
+        self.recorder.last_number += 1;
+        self.recorder.last_number
+    }
+
+    /// Asks a question of the model's own, and calls `then` with its answer or its refusal.
+    pub(super) fn ask_and_then(&mut self, question: Question, then: impl FnOnce(&mut Model, Answer) + 'static) {
+        self.ask_own_question(question, Box::new(then));
+    }
+
+    /// Likewise, for an answer that is an encoded value.
+    pub(super) fn ask_for<T: DeserializeOwned>(
+        &mut self,
+        question: Question,
+        then: impl FnOnce(&mut Model, Result<T, String>) + 'static,
+    ) {
+        self.ask_and_then(question, |model, answer| {
+            let value = bytes_of(answer).and_then(|bytes| codec::decode(&bytes).map_err(|why| why.to_string()));
+            then(model, value);
+        });
+    }
+
+    fn ask_own_question(&mut self, question: Question, then: Then) {
+        if let Err(why) = self.may_ask_recorder() {
+            return then(self, Answer::Refused(why));
+        }
+        // The shell counts its tickets up, so the model counts down.
+        let ticket = Ticket(u32::MAX - self.next_question_number());
+        let (awaited, then) = (None, Some(then));
+        self.recorder.questions.push(OpenQuestion { ticket, awaited, then });
+        self.send_client_events();
+        self.ask_prepared(ticket, question);
+    }
+
+    /// Lets the answer to the next question take into account all that the page shows of the present.
+    pub(super) fn tell_what_is_seen(&mut self) {
         self.send_to_recorder(ToRecorder::Seen(Seen {
             at: Some(self.now),
             segments: self.fleet.segments_of_running(),
         }));
-        self.ask(ticket, question);
     }
 
     /// Notes a question, and reports whether there is a recorder to answer it. If not, it is refused at once.
     pub(super) fn prepare_question(&mut self, ticket: Ticket, awaited: Option<NodeId>) -> bool {
         match self.recorder.failure {
-            None => self.recorder.questions.push(OpenQuestion { ticket, awaited }),
+            None => self.recorder.questions.push(OpenQuestion {
+                ticket,
+                awaited,
+                then: None,
+            }),
             Some(why) => self.refuse(ticket, why.to_owned()),
         }
         self.recorder.failure.is_none()
@@ -139,8 +184,10 @@ impl Model {
         let Some(position) = self.recorder.questions.iter().position(|open| open.ticket == ticket) else {
             return;
         };
-        if !matches!(answer, Answer::Part(_)) {
-            self.recorder.questions.remove(position);
+        if !matches!(answer, Answer::Part(_))
+            && let Some(then) = self.recorder.questions.remove(position).then
+        {
+            return then(self, answer);
         }
         self.later_effect(LaterEffect::Reply(ticket, Reply::Recorder(answer)));
     }
@@ -159,13 +206,25 @@ impl Model {
 
     fn refuse_questions(&mut self, why: &str, which: &dyn Fn(&OpenQuestion) -> bool) {
         while let Some(position) = self.recorder.questions.iter().position(which) {
-            let ticket = self.recorder.questions.remove(position).ticket;
-            self.refuse(ticket, why.to_owned());
+            let OpenQuestion { ticket, then, .. } = self.recorder.questions.remove(position);
+            match then {
+                Some(then) => then(self, Answer::Refused(why.to_owned())),
+                None => self.refuse(ticket, why.to_owned()),
+            }
         }
     }
 
     /// Answers a question or a script's call with an error.
     pub(super) fn refuse(&mut self, ticket: Ticket, why: String) {
         self.later_effect(LaterEffect::Reply(ticket, Reply::Refused(why)));
+    }
+}
+
+/// Returns the encoded value of an answer, or why the question was refused.
+pub(super) fn bytes_of(answer: Answer) -> Result<Vec<u8>, String> {
+    match answer {
+        Answer::Bytes(bytes) => Ok(bytes),
+        Answer::Refused(why) => Err(why),
+        Answer::Done | Answer::Json(_) | Answer::Part(_) | Answer::Clusters(_) => Ok(Vec::new()),
     }
 }

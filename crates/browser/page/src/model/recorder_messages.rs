@@ -36,7 +36,7 @@ impl Model {
             FromRecorder::Route(route) => self.command_player(PlayerCommand::Follow(route)),
             FromRecorder::Story(bytes) => self.receive_story(&bytes),
             FromRecorder::Learn(report) => self.handle_learn_report(report),
-            FromRecorder::Teach(report) => self.later_effect(LaterEffect::ToEditor(report)),
+            FromRecorder::Teach(report) => self.handle_teach_report(report),
             FromRecorder::File { name } => self.later_effect(LaterEffect::SaveFile(name)),
             FromRecorder::Link(base64) => self.later_effect(LaterEffect::CopyLinkToRun(base64)),
             FromRecorder::Answer { number, answer } => self.receive_answer(Ticket(number), answer),

@@ -4,20 +4,10 @@ use page_protocol::{LIVE, Request, RunId, ToRecorder};
 use raft_core::Instant;
 
 use super::Model;
+use super::address::LinkKind;
 
 /// How the notice about an earlier link begins. It must not stand beside the run of the next one.
 pub(super) const REFUSED_LINK: &str = "The link cannot be opened";
-
-/// What a link leads to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LinkKind {
-    /// An instant of a run.
-    Instant,
-    /// An episode, which then plays.
-    Episode,
-    /// An episode beside a changed one.
-    WhatIf,
-}
 
 /// The run of the last link that a person has opened.
 #[derive(Clone, Copy, Debug)]

@@ -4,7 +4,6 @@ use node::codec;
 use page_protocol::{LIVE, RunId};
 use raft_core::{Instant, NodeId, Options};
 use story::cluster::Cluster;
-use story::flights::Flight;
 use story::journal::{Journal, QueueName};
 use story::lanes::Lanes;
 use story::{RunStory, Sentence, Story, ToldRun};
@@ -20,8 +19,6 @@ pub(super) struct Shown {
     told: RunStory,
     /// Stands in for a story that has not arrived. It stays empty.
     untold: RunStory,
-    /// The message of the cause that a person visits.
-    lit: Option<LitMessage>,
     /// Whether the next run is that of a link with a what-if.
     pub(super) awaits_what_if: bool,
 }
@@ -41,11 +38,6 @@ pub(super) struct Choices {
     pub(super) queue: Option<QueueName>,
     /// Whether they have acted here, so that the next run is a branch of this one.
     has_acted: bool,
-}
-
-struct LitMessage {
-    run: RunId,
-    message: (Flight, String),
 }
 
 impl Shown {
@@ -204,18 +196,5 @@ impl Model {
             return None;
         }
         self.shown_story().sentence(self.shown_place()?)?.claim.actor()
-    }
-
-    /// Returns the message of the cause that a person visits, with its words, while its run is shown.
-    pub fn lit_message(&self) -> Option<&(Flight, String)> {
-        let lit = self.shown.lit.as_ref()?;
-        (lit.run == self.shown_run()).then_some(&lit.message)
-    }
-
-    pub(super) fn light_message(&mut self, lit: Option<(RunId, Flight, String)>) {
-        self.shown.lit = lit.map(|(run, flight, label)| LitMessage {
-            run,
-            message: (flight, label),
-        });
     }
 }

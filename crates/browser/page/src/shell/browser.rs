@@ -200,13 +200,8 @@ pub(crate) fn catch_up() {
 pub(crate) struct Alarm(Rc<Cell<Option<(u32, f64)>>>);
 
 impl Alarm {
-    /// Calls `then` after `ms` wall milliseconds, unless an earlier call is set already. That call can then set the
+    /// Calls `then` at a wall time in milliseconds, unless an earlier call is set already. That call can then set the
     /// alarm again. Most calls only move a deadline back, and cost nothing this way.
-    pub(crate) fn set(&self, ms: f64, then: impl FnOnce() + 'static) {
-        self.set_at(wall_ms() + ms, then);
-    }
-
-    /// Like [`Alarm::set`], at a wall time in milliseconds.
     pub(crate) fn set_at(&self, due_wall_ms: f64, then: impl FnOnce() + 'static) {
         match self.0.get() {
             Some((_, due)) if due <= due_wall_ms => return,

@@ -6,7 +6,7 @@ use super::browser::{self, announcer, builds};
 use super::host::{self, model};
 use super::nodes::{cluster_slot, workers};
 use super::signals::{count, signals};
-use super::{frames, recorder, storage_watch};
+use super::{frames, recorder};
 use crate::model::{Changes, Effect, Input, LaterEffect, Output, Picture};
 
 /// The code that is fetched with the views. A direct call would make it part of the first download.
@@ -59,7 +59,6 @@ pub(crate) fn carry_out(output: Output) {
                 let found = has_log_files().await;
                 host::input(Input::LookedForLogs { id, boot, why, found });
             }),
-            Effect::ExplainLackOfRoom => storage_watch::explain_lack_of_room(),
             Effect::CheckForNewBuild => check_for_new_build(),
             Effect::Announce(sentence) => announcer::announce(&sentence),
             Effect::AnnounceCommit(to) => announcer::announce_commit(to),

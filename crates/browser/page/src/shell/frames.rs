@@ -1,14 +1,4 @@
-//! The loop that draws the page.
-//!
-//! The page shares the computer with the nodes, so it draws no more often than necessary:
-//!
-//! - At slow speeds and in slow motion, it draws every frame.
-//! - While only time passes, it draws 20 frames a second and renews its texts four times a second.
-//! - While the cluster only exchanges heartbeats that are too quick for the eye, it *dozes*: it draws four frames a
-//!   second. While nothing moves, it dozes and draws none. Any change wakes it at once.
-//! - While a calm page dozes, the Workers collect their reports of heartbeats.
-//! - After an expensive frame it pauses: messages from nodes and clients arrive through the same thread, and without a
-//!   graphics card, drawing takes processor time from the nodes.
+//! The loop that draws the page. The model says how often, and when the page can doze.
 
 use std::cell::{Cell, RefCell};
 
@@ -16,20 +6,10 @@ use super::browser::{self, wall_ms};
 use super::host::{self, model};
 use super::nodes::workers;
 use super::signals::{count, signals};
-use crate::model::{Input, Model};
+use crate::model::Input;
 
-/// The duration of one frame of the screen, in wall milliseconds.
-const FRAME_MS: f64 = 16.0;
-/// The shortest time between two frames while only time passes, in wall milliseconds. This is enough for the eye.
-const MOVING_FRAME_MS: f64 = 50.0;
 /// The shortest time between two updates of the texts while only time passes, in wall milliseconds.
 const TEXT_MS: f64 = 250.0;
-/// Below this speed, the page draws every frame.
-const SLOW_RATE: f64 = 0.25;
-/// The pause after a frame: a multiple of the time that the frame took, and the longest pause in wall milliseconds. The
-/// first is for times when clients wait for answers.
-const REST_WHILE_CLIENTS_WAIT: (f64, f64) = (9.0, 250.0);
-const REST: (f64, f64) = (1.0, 250.0);
 /// How long after the last change the page begins to doze, in wall milliseconds.
 const LIVELY_MS: f64 = 1_000.0;
 /// The pause between two frames while the page dozes, in wall milliseconds. The clock must be read this often.
@@ -94,7 +74,7 @@ pub(crate) fn on_frame(paint: impl Fn() + 'static) {
 pub(crate) fn draw() {
     let (frames, began_wall_ms) = (frames(), wall_ms());
     host::input(Input::Frame);
-    let is_moving = shows_passing_time(&model());
+    let is_moving = model().shows_passing_time();
     if frames.touched.take() {
         frames.touched_wall_ms.set(began_wall_ms);
     }
@@ -114,21 +94,10 @@ pub(crate) fn draw() {
         paint();
     }
     let is_lively = frames.changed.get() || began_wall_ms - frames.touched_wall_ms.get() < LIVELY_MS;
-    if is_moving && !is_lively && shows_only_quick_heartbeats(&model()) {
+    if is_moving && !is_lively && model().shows_only_quick_heartbeats() {
         return frames.dozes.set(Some(browser::after(DOZE_MS, wake)));
     }
-    browser::after_frame(move || draw_next(wall_ms() - began_wall_ms, is_moving));
-}
-
-/// Reports whether the picture changes while only time passes. In the past, nothing moves by itself.
-fn shows_passing_time(model: &Model) -> bool {
-    !model.shows_past() && !model.is_time_stopped() && !hides_time(model) && !model.is_time_held()
-}
-
-/// Reports whether a leader restarts the election timers so often that 20 frames a second cannot show it either.
-fn shows_only_quick_heartbeats(model: &Model) -> bool {
-    let heartbeat_wall_ms = model.settings().heartbeat_ms as f64 / model.rate();
-    heartbeat_wall_ms < 2.0 * MOVING_FRAME_MS && model.live().leader().is_some()
+    browser::after_frame(move || draw_next(wall_ms() - began_wall_ms));
 }
 
 /// Dozes until something changes. Even a frame that draws nothing costs the browser more than a heartbeat.
@@ -138,7 +107,7 @@ fn doze_without_frames() {
     set_still(!frames().changed.get());
     tell_whether_dozing();
     let timer = browser::after(DOZE_MS, || {
-        if hides_time(&model()) && !frames().changed.get() {
+        if model().hides_time() && !frames().changed.get() {
             doze_without_frames();
         } else {
             wake();
@@ -150,17 +119,10 @@ fn doze_without_frames() {
     }
 }
 
-/// Reports whether nothing but the recorder's reports shows that time passes.
-fn hides_time(model: &Model) -> bool {
-    model.is_calm() && model.clients().are_idle()
-}
-
 /// Tells the Workers whether their reports of heartbeats can wait.
 pub(super) fn tell_whether_dozing() {
-    let model = model();
     let is_lively = wall_ms() - frames().touched_wall_ms.get() < LIVELY_MS;
-    let is_idle = hides_time(&model) && model.slowed().is_none() && !is_lively;
-    workers::set_page_dozes(is_idle && browser::processes().is_none());
+    workers::set_page_dozes(model().lets_reports_wait() && !is_lively);
 }
 
 fn wake() {
@@ -171,25 +133,10 @@ fn wake() {
 }
 
 /// Schedules the next frame, with a pause if the last one was expensive. The browser's own part is most of its cost.
-fn draw_next(took_ms: f64, is_moving: bool) {
-    let model = model();
-    // In slow motion, the nodes have time to spare. But a call in line runs at full speed, and its answers must get through.
-    let is_slow = model.rate() < SLOW_RATE;
-    if model.slowed().is_some() && (is_slow || !model.clients().has_one_in_line()) {
-        return browser::next_frame(draw);
-    }
-    let is_idle = model.clients().are_idle();
-    let (times, rest_ms_max) = if is_idle { REST } else { REST_WHILE_CLIENTS_WAIT };
-    let rest_ms_min = if is_moving && !is_slow {
-        MOVING_FRAME_MS - took_ms
-    } else {
-        0.0
-    };
-    let rest_ms = (took_ms * times).min(rest_ms_max).max(rest_ms_min);
-    if rest_ms < FRAME_MS {
-        browser::next_frame(draw);
-    } else {
-        frames().rests.set(Some(browser::after(rest_ms as i32, end_rest)));
+fn draw_next(took_ms: f64) {
+    match model().rest_after_frame(took_ms) {
+        None => browser::next_frame(draw),
+        Some(rest_ms) => frames().rests.set(Some(browser::after(rest_ms as i32, end_rest))),
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use story::Sentence;
 
 use super::browser::{self, Alarm, wall_ms};
-use crate::model::{Browser, Command, Input, Model, Opening, Output};
+use crate::model::{Browser, Command, Input, LaterInput, Model, Opening, Output};
 use crate::state::notices::Notice;
 use crate::state::settings::Settings;
 
@@ -52,6 +52,12 @@ pub(crate) fn open(opening: Opening, carry_out: fn(Output)) -> Result<(), String
 pub(crate) fn load_later_parts(wording: fn(&Sentence) -> String) {
     input(Input::Tick);
     host().model.borrow_mut().load_later_parts(wording);
+    input(Input::Tick);
+}
+
+/// Adds the parts of the model that the views for questions need.
+pub(crate) fn load_question_parts() {
+    host().model.borrow_mut().load_question_parts();
     input(Input::Tick);
 }
 
@@ -107,6 +113,11 @@ pub(crate) fn look_at_browser() {
     if known.replace(present) != present {
         input(Input::Browser(present));
     }
+}
+
+/// Gives the model an input for its later parts.
+pub(crate) fn answer(input: LaterInput) {
+    self::input(Input::Later(input));
 }
 
 /// Gives the model an input, after those that wait.

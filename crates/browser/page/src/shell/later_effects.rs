@@ -5,13 +5,13 @@ use page_protocol::ToRecorder;
 use story::Sentence;
 
 use super::effects::{LATER, LaterCode};
-use super::host::{self, model};
+use super::host::{self, answer, model, send};
 use super::layout::{self, Preset};
 use super::learn::{learning, own_lessons};
 use super::nodes::{cluster_slot, other_cluster, previous_page};
 use super::signals::{count, signals};
-use super::{browser, frames, recorder, replies, sharing, storage_watch, stored_settings};
-use crate::model::{Changes, Input, LaterEffect, LaterInput};
+use super::{address, browser, frames, given_logs, recorder, replies, searchers, sharing, site_data, stored_settings};
+use crate::model::{Changes, Command, LaterEffect, LaterInput, Topic};
 use crate::state::notices::Notice;
 
 /// Completes the shell and the model. Call this before the views are mounted. `wording` returns a sentence in the page's language.
@@ -30,16 +30,22 @@ fn show(changes: Changes) {
     signals.follow(&model);
     learning::follow(&model);
     previous_page::set_shows_past(model.shows_past());
+    for (has_changed, signal) in [
+        (changes.why, signals.why),
+        (changes.searches, signals.searches),
+        (changes.given_logs, signals.given_logs),
+        (changes.editor, signals.editor),
+    ] {
+        if has_changed {
+            count(signal);
+        }
+    }
     if changes.panel {
         previous_page::set_unsaved_runs(model.unsaved_runs() as u32);
     }
     if changes.story {
         previous_page::set_interrupts(model.has_own_cut(), model.has_own_call());
     }
-}
-
-fn answer(input: LaterInput) {
-    host::input(Input::Later(input));
 }
 
 fn carry_out(effect: LaterEffect) {
@@ -89,17 +95,29 @@ fn carry_out(effect: LaterEffect) {
                 other_cluster::keep_states(&cluster, states);
             }
             // The open lesson would hide the other cluster.
-            learning::name_in_address(None);
-            learning::link_in_address(None);
+            address::name_topic(&Topic::Runs);
             other_cluster::open(&cluster, (states.is_some() || !down.is_empty()).then_some(&down));
         }
-        LaterEffect::KeepSiteData => storage_watch::ask_silently_to_keep(),
+        LaterEffect::KeepSiteData => site_data::ask_silently_to_keep(),
         LaterEffect::StoreSettings(settings) => stored_settings::store(&settings, &model().home().settings_key()),
         LaterEffect::StoreTempo(tempo) => Preset::of_document().remember_tempo(tempo),
         LaterEffect::StoreProgress { name, before, now } => learning::store_progress(&name, before, &now),
         LaterEffect::FetchLessons => browser::spawn(async { answer(LaterInput::Lessons(learning::files().await)) }),
         LaterEffect::ShowCard(name, about) => learning::add_card(name, about),
-        LaterEffect::ToEditor(report) => own_lessons::handle_report(report),
+        LaterEffect::OpenAtBookmark(file) => {
+            let bookmark = learning::bookmark(&file.name);
+            send(Command::OpenLesson(file, bookmark));
+        }
+        LaterEffect::CopyLinkToLesson(base64, purpose) => own_lessons::copy_lesson_link(base64, purpose),
+        LaterEffect::StoreDraft(text) => own_lessons::store_draft(&text),
+        LaterEffect::StoreEditorOpen(is_open) => own_lessons::store_editor_open(is_open),
+        LaterEffect::FocusEditor(part) => own_lessons::focus_editor(part),
+        LaterEffect::StoreLogs(text) => given_logs::store(&text),
+        LaterEffect::RemoveLinkToLogs(text) => {
+            if given_logs::linked_in_address() == Some(text) {
+                browser::remove_hash();
+            }
+        }
         LaterEffect::SaveFile(name) => {
             let saved = browser::download(&name, &recorder::take_file());
             if saved.is_ok() && browser::is_framed() {
@@ -110,9 +128,23 @@ fn carry_out(effect: LaterEffect) {
         }
         LaterEffect::CopyLinkToRun(base64) => {
             // The link opens a run, and no lesson.
-            learning::name_in_address(None);
+            address::name_topic(&Topic::Runs);
             sharing::copy_link_to_run(&base64);
         }
         LaterEffect::RemoveLink => browser::remove_hash(),
+        LaterEffect::ReadAddress => answer(LaterInput::Address(address::read())),
+        LaterEffect::AddStep { step, keeps_fragment } => address::add_step(step, keeps_fragment),
+        LaterEffect::ReplaceStep(step) => address::replace_step(step),
+        LaterEffect::NameTopic(topic) => address::name_topic(&topic),
+        LaterEffect::OpenRunOfAddress => sharing::link().into_iter().for_each(sharing::open_link),
+        LaterEffect::LookForFiles { directory, mut nodes } => browser::spawn(async move {
+            let missing = cluster_slot::without_files(&directory, nodes.iter().map(|(id, _)| *id).collect()).await;
+            nodes.retain(|(id, _)| missing.contains(id));
+            answer(LaterInput::MissingFiles { directory, nodes });
+        }),
+        LaterEffect::MeasureRoom => browser::spawn(site_data::measure_room()),
+        LaterEffect::StartSearcher { search, searcher } => searchers::start(search, searcher),
+        LaterEffect::ToSearcher { position, state, job } => searchers::post(position, &state, &job),
+        LaterEffect::EndSearchers => searchers::end(),
     }
 }

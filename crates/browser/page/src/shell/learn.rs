@@ -3,4 +3,3 @@
 pub(crate) mod learning;
 pub(crate) mod learning_path;
 pub(crate) mod own_lessons;
-pub(crate) mod teaching;

@@ -3,11 +3,12 @@
 //!
 //! [`host`] holds the model. Everything else here calls it, and only [`effects`] and [`later_effects`] call everything else.
 
+pub(crate) mod address;
 pub(crate) mod browser;
 pub(crate) mod effects;
+pub(crate) mod episodes;
 pub(crate) mod frames;
 pub(crate) mod given_logs;
-pub(crate) mod history;
 pub(crate) mod host;
 pub(crate) mod language;
 pub(crate) mod later_effects;
@@ -18,9 +19,8 @@ pub(crate) mod recorder;
 pub(crate) mod replies;
 pub(crate) mod script_api;
 mod script_values;
+mod searchers;
 pub(crate) mod sharing;
 pub(crate) mod signals;
-pub(crate) mod storage_watch;
+pub(crate) mod site_data;
 pub(crate) mod stored_settings;
-pub(crate) mod what_if;
-pub(crate) mod why;

@@ -12,7 +12,7 @@ use web_sys::{
 };
 
 use super::{browser, host};
-use crate::model::{Input, LaterInput};
+use crate::model::LaterInput;
 
 #[derive(Default)]
 struct Connection {
@@ -51,21 +51,19 @@ pub(super) fn start() {
     options.set_type(WorkerType::Module);
     options.set_name("recorder");
     let Ok(worker) = Worker::new_with_options("recorder-worker.js", &options) else {
-        return host::input(Input::Later(LaterInput::NoRecorder));
+        return host::answer(LaterInput::NoRecorder);
     };
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(|event: MessageEvent| {
         let data = event.data();
         let bytes = browser::get(&data, "bytes").dyn_into::<Uint8Array>().ok();
         let messages = bytes.and_then(|bytes| codec::decode(&bytes.to_vec()).ok());
         CONNECTION.with_borrow_mut(|connection| connection.file = browser::get(&data, "file"));
-        host::input(Input::Later(
-            messages.map_or(LaterInput::RecorderFailed, LaterInput::Recorder),
-        ));
+        host::answer(messages.map_or(LaterInput::RecorderFailed, LaterInput::Recorder));
         browser::catch_up();
     });
     let on_error = Closure::<dyn FnMut(ErrorEvent)>::new(|event: ErrorEvent| {
         event.prevent_default();
-        host::input(Input::Later(LaterInput::RecorderFailed));
+        host::answer(LaterInput::RecorderFailed);
     });
     // The recorder lasts as long as the page.
     worker.set_onmessage(Some(on_message.into_js_value().unchecked_ref()));

@@ -4,8 +4,11 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use js_sys::{Array, Promise, Reflect, Uint8Array};
+use node::codec;
 use page_protocol::{Answer, Question};
+use serde::de::DeserializeOwned;
 use wasm_bindgen::JsValue;
+use wasm_bindgen_futures::JsFuture;
 
 use super::browser::deferred::Deferred;
 use super::{browser, host, script_values};
@@ -37,12 +40,22 @@ pub(crate) fn ask_about_shown(question: Question) -> Promise {
     promise_of(|ticket| Command::AskAboutShown(ticket, question))
 }
 
+/// Likewise, for an answer that is an encoded value.
+pub(crate) fn fetch<T: DeserializeOwned>(question: Question) -> impl Future<Output = Result<T, String>> + use<T> {
+    let answer = JsFuture::from(ask_about_shown(question));
+    async move {
+        let bytes = answer.await.map_err(|why| browser::error_text(&why))?;
+        codec::decode(&Uint8Array::new(&bytes).to_vec()).map_err(|why| why.to_string())
+    }
+}
+
 /// Passes on the call of a script.
 pub(super) fn call(call: ScriptCall) -> Promise {
     promise_of(|ticket| Command::Script(ticket, call))
 }
 
-fn promise_of(command: impl FnOnce(Ticket) -> Command) -> Promise {
+/// Sends a command with a new ticket, and returns the promise of its reply.
+pub(crate) fn promise_of(command: impl FnOnce(Ticket) -> Command) -> Promise {
     let (promise, deferred) = Deferred::new();
     let ticket = REPLIES.with_borrow_mut(|replies| {
         replies.issued += 1;

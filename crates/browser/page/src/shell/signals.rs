@@ -15,7 +15,7 @@ use crate::state::settings::Settings;
 
 /// The signals that views depend on. A view is updated when a signal changes that it has read.
 ///
-/// The first four count changes. Most others are copies of values of the model, so a view changes them only by a command.
+/// The first eight count changes. Most others are copies of values of the model, so a view changes them only by a command.
 #[derive(Clone, Copy)]
 pub(crate) struct Signals {
     /// Increases when something that the page knows about the cluster changes.
@@ -26,6 +26,11 @@ pub(crate) struct Signals {
     pub(crate) panel: RwSignal<u64>,
     /// Increases when the story changes.
     pub(crate) story: RwSignal<u64>,
+    /// These increase when the parts of the model with the same names change.
+    pub(crate) why: RwSignal<u64>,
+    pub(crate) searches: RwSignal<u64>,
+    pub(crate) given_logs: RwSignal<u64>,
+    pub(crate) editor: RwSignal<u64>,
     pub(crate) unfolded: RwSignal<Unfolded>,
     pub(crate) tempo: RwSignal<Tempo>,
     pub(crate) settings: RwSignal<Settings>,
@@ -60,6 +65,10 @@ impl Signals {
             changes: RwSignal::new(0),
             panel: RwSignal::new(0),
             story: RwSignal::new(0),
+            why: RwSignal::new(0),
+            searches: RwSignal::new(0),
+            given_logs: RwSignal::new(0),
+            editor: RwSignal::new(0),
             unfolded: RwSignal::new(model.unfolded()),
             tempo: RwSignal::new(model.tempo()),
             settings: RwSignal::new(model.settings()),

@@ -10,7 +10,7 @@ use std::cell::{Cell, RefCell};
 use leptos::prelude::*;
 use page_protocol::{LIVE, Request};
 use raft_core::Duration;
-use story::cards::SentMessage;
+use story::cards::{LogCell, SentMessage};
 use story::flights::Flight;
 use wasm_bindgen::JsCast;
 use web_sys::{DomRect, Element, Event, MouseEvent, PointerEvent};
@@ -18,10 +18,10 @@ use web_sys::{DomRect, Element, Event, MouseEvent, PointerEvent};
 use super::common::widgets::{act, flag, pressed, text};
 use crate::model::Command;
 use crate::model::player::PlayerCommand;
+use crate::model::why::{Why, WhyCommand};
 use crate::shell::browser;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
-use crate::shell::why::Questions;
 use crate::state::inside::selection::{Selection, SideTab};
 use crate::state::why::completed;
 
@@ -46,7 +46,7 @@ struct Press {
 }
 
 thread_local! {
-    static QUESTIONS: Questions = Questions::default();
+    static MEANT: ArcRwSignal<Vec<LogCell>> = ArcRwSignal::default();
     static PICTURES: RefCell<Vec<(&'static str, Picker)>> = const { RefCell::new(Vec::new()) };
     static PRESS: RefCell<Option<Press>> = const { RefCell::new(None) };
     /// Whether the last press has become a question, so its release must do nothing.
@@ -57,8 +57,34 @@ thread_local! {
     static OPENER: RefCell<Option<Element>> = const { RefCell::new(None) };
 }
 
-pub(super) fn questions() -> Questions {
-    QUESTIONS.with(|questions| *questions)
+/// Returns the entries that the open card points at.
+pub(super) fn meant() -> ArcRwSignal<Vec<LogCell>> {
+    MEANT.with(ArcRwSignal::clone)
+}
+
+/// Returns a part of the card of *Why?*, or its default while the card is closed. A view that calls this follows the card.
+pub(super) fn with_why<T: Default>(look: impl FnOnce(&Why) -> T) -> T {
+    signals().why.track();
+    model().why().map(look).unwrap_or_default()
+}
+
+/// Closes that card, and returns to the instant from which it has led away.
+pub(super) fn close_why() {
+    send(Command::CloseWhy { returns: true });
+}
+
+/// Closes that card, and stays at the shown instant.
+pub(super) fn close_why_here() {
+    send(Command::CloseWhy { returns: false });
+}
+
+/// Asks *Why?* as soon as its views are there, and moves the focus to the card.
+fn ask_why(command: WhyCommand) {
+    prepare_for_card();
+    question_views::call(|_| {
+        send(command);
+        browser::focus(".answer");
+    });
 }
 
 /// Lets the values in the picture of a selector answer.
@@ -71,15 +97,15 @@ pub(super) fn ask_in_picture(selector: &'static str, pick: impl Fn(&DomRect, f64
 pub(super) fn WhyButton() -> impl IntoView {
     let is_early = flag(|model| model.is_untouched());
     let toggle = act(|| {
-        if questions().follows.get_untracked() {
-            questions().close()
+        if untrack(|| with_why(Why::follows)) {
+            close_why()
         } else {
             ask_about_sentence()
         }
     });
     view! {
         <button class="why-button" data-do="why" title="Show the rule and the code behind this (Y)" hidden=is_early
-            aria-pressed=text(move |_| pressed(questions().follows.get())) on:click=toggle>"Why?"</button>
+            aria-pressed=text(move |_| pressed(with_why(Why::follows))) on:click=toggle>"Why?"</button>
     }
 }
 
@@ -99,19 +125,18 @@ fn ask_about_sentence() {
     if model().slowed().is_some_and(|slowed| !slowed.is_paused) {
         send(PlayerCommand::PlayOrPause);
     }
-    prepare_for_card();
-    question_views::call(|views| (views.ask_why)(None));
+    ask_why(WhyCommand::AskAboutSentence);
 }
 
 /// Reports whether a card is open, and tracks that.
 pub(super) fn is_card_open() -> bool {
-    questions().is_open.get() || signals().side_tab.get() == SideTab::Inside
+    with_why(|_| true) || signals().side_tab.get() == SideTab::Inside
 }
 
 /// Opens the card of a node, an entry or a message.
 pub(super) fn open_card(selection: Selection) {
     prepare_for_card();
-    questions().close_here();
+    close_why_here();
     if let Selection::Message(message) = selection {
         send(Command::ClearSelection);
         send(Request::Grab(message.to, message.id));
@@ -279,6 +304,5 @@ fn ask(question: &str, source: Option<&Element>) {
         }
     }
     let question = completed(question, model().shown());
-    prepare_for_card();
-    question_views::call(|views| (views.ask_why)(Some(question)));
+    ask_why(WhyCommand::Ask(question));
 }

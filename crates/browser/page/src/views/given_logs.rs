@@ -4,15 +4,20 @@ mod entries;
 mod votes;
 
 use leptos::prelude::*;
-use page_protocol::{LogsReport, LogsRun, Request};
+use page_protocol::{LogCell, LogsReport, LogsRun, Question, Request};
+use translation::link::{Link, Target};
+use wasm_bindgen_futures::JsFuture;
 
 use super::common::widgets::{self, Flag, Text, act};
 use super::common::{dialog, log_terms};
 use crate::model::Command;
+use crate::model::given_logs::{LogsCommand, LogsSetup};
 use crate::shell::browser::{self, clipboard};
-use crate::shell::given_logs::{GivenLogsEditor, linked_in_address};
-use crate::shell::host::send;
+use crate::shell::given_logs::{linked_in_address, stored};
+use crate::shell::host::{model, send};
 use crate::shell::learn::learning::learning;
+use crate::shell::replies::ask_recorder;
+use crate::shell::sharing::link_to;
 use crate::shell::signals::signals;
 
 const DIALOG: &str = "logs-dialog";
@@ -25,18 +30,40 @@ const EXAMPLES: [(&str, &str); 3] = [
 ];
 
 thread_local! {
-    static SETUP: GivenLogsEditor = GivenLogsEditor::default();
+    /// The entry that a person has chosen.
+    static CHOSEN: ArcRwSignal<Option<LogCell>> = ArcRwSignal::default();
+    /// What has become of the last request for a run or a link.
+    static OUTCOME: ArcRwSignal<String> = ArcRwSignal::default();
 }
 
-fn setup() -> GivenLogsEditor {
-    SETUP.with(|setup| *setup)
+fn chosen_cell() -> ArcRwSignal<Option<LogCell>> {
+    CHOSEN.with(ArcRwSignal::clone)
+}
+
+fn outcome() -> ArcRwSignal<String> {
+    OUTCOME.with(ArcRwSignal::clone)
+}
+
+/// Returns a part of the dialog's state. A view that calls this follows it.
+fn with_setup<T>(look: impl FnOnce(&LogsSetup) -> T) -> T {
+    signals().given_logs.track();
+    look(model().logs_setup())
 }
 
 /// Returns a part of the answers, or its default while there are none.
 fn answered<T: Default>(look: impl FnOnce(&LogsReport) -> T) -> T {
-    setup()
-        .report
-        .with(|report| report.as_ref().map(look).unwrap_or_default())
+    with_setup(|setup| setup.report.as_ref().map(look).unwrap_or_default())
+}
+
+/// Changes the logs. What has become of a request about the earlier ones no longer matters.
+fn change(command: LogsCommand) {
+    outcome().set(String::new());
+    send(command);
+}
+
+/// Returns the link to the logs.
+fn link() -> Option<Link> {
+    answered(|report| Some(link_to(Target::TypedLogs(&report.given.to_string()))))
 }
 
 fn report_text(look: impl Fn(&LogsReport) -> String + Send + 'static) -> Text {
@@ -49,7 +76,7 @@ fn unless(look: impl Fn(&LogsReport) -> bool + Send + 'static) -> Flag {
 }
 
 fn is_outdated() -> bool {
-    !setup().refusal.read().is_empty()
+    with_setup(|setup| !setup.refusal.is_empty())
 }
 
 fn can_run(report: &LogsReport) -> bool {
@@ -58,7 +85,7 @@ fn can_run(report: &LogsReport) -> bool {
 
 /// Opens the dialog.
 pub(super) fn open() {
-    setup().begin(EXAMPLES[1].1);
+    send(LogsCommand::Begin(stored().unwrap_or_else(|| EXAMPLES[1].1.to_owned())));
     dialog::open(DIALOG);
 }
 
@@ -67,7 +94,7 @@ pub(super) fn start() {
     let open_link = || {
         if let Some(text) = linked_in_address() {
             open();
-            setup().replace(text);
+            change(LogsCommand::Replace(text));
         }
     };
     open_link();
@@ -84,7 +111,12 @@ fn run(wanted: LogsRun) {
     if is_told {
         send(Command::AwaitRun);
     }
-    setup().run(wanted, move || {
+    let text = model().logs_setup().text.clone();
+    let answer = JsFuture::from(ask_recorder(Question::RunLogs(text, wanted)));
+    browser::spawn(async move {
+        if let Err(why) = answer.await {
+            return outcome().set(browser::error_text(&why));
+        }
         dialog::close(DIALOG);
         log_terms::show(true);
         if !is_told && !browser::prefers_reduced_motion() {
@@ -94,24 +126,23 @@ fn run(wanted: LogsRun) {
 }
 
 fn copy_link() {
-    let Some(link) = untrack(|| setup().link()) else { return };
+    let Some(link) = untrack(link) else { return };
     browser::spawn(async move {
-        let outcome = if clipboard::copy(&link.address).await {
+        let said = if clipboard::copy(&link.address).await {
             "The link is on the clipboard."
         } else {
             "Copy the link from the field."
         };
-        setup().outcome.set(link.with_warnings(outcome));
+        outcome().set(link.with_warnings(said));
     });
 }
 
-/// The dialog. Mount it before any other use of this module, because its owner keeps the state.
+/// The dialog.
 #[component]
 pub(super) fn GivenLogsDialog() -> impl IntoView {
-    let setup = setup();
     let examples = EXAMPLES
-        .map(|(name, text)| view! { <button on:click=act(move || setup.replace(text.to_owned()))>{name}</button> });
-    let typed = widgets::on(move |event: web_sys::Event| setup.set_text(event_target_value(&event)));
+        .map(|(name, text)| view! { <button on:click=act(move || change(LogsCommand::Replace(text.to_owned())))>{name}</button> });
+    let typed = widgets::on(|event: web_sys::Event| change(LogsCommand::Type(event_target_value(&event))));
     // A reload must not open the dialog again.
     let closed = widgets::on(|_: web_sys::Event| {
         if linked_in_address().is_some() {
@@ -134,18 +165,18 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
             <div class="setup-head">
                 <h2 id="logs-title" tabindex="-1" autofocus>"Set up logs"</h2>
                 <div class="group" role="group" aria-label="Logs from the paper">{examples.collect_view()}</div>
-                <button data-do="undo-logs" disabled=move || setup.earlier.read().is_empty() on:click=act(move || setup.undo())>"Undo"</button>
+                <button data-do="undo-logs" disabled=|| with_setup(|it| it.earlier.is_empty()) on:click=act(|| change(LogsCommand::Undo))>"Undo"</button>
             </div>
             <div class="setup-body">
                 <div class="setup-text">
                     <label for="logs-text">"One line for each node, with the term of each entry"</label>
                     <textarea id="logs-text" rows="9" wrap="off" spellcheck="false" autocapitalize="off" aria-describedby="logs-refusal"
-                        aria-invalid=|| is_outdated().to_string() prop:value=move || setup.text.get() on:input=typed></textarea>
-                    <p id="logs-refusal" class="refused" role="status">{move || setup.refusal.get()}</p>
+                        aria-invalid=|| is_outdated().to_string() prop:value=|| with_setup(|it| it.text.clone()) on:input=typed></textarea>
+                    <p id="logs-refusal" class="refused" role="status">{|| with_setup(|it| it.refusal.clone())}</p>
                     <p class="hint"><span>"After a log, you can add:"</span>" "<code>"term 5 vote 2 commit 3 crashed"</code></p>
                     {notes}
                 </div>
-                <p class="hint" hidden=move || setup.report.read().is_some() || is_outdated()>"The answers are on their way…"</p>
+                <p class="hint" hidden=|| answered(|_| true) || is_outdated()>"The answers are on their way…"</p>
                 <div class="setup-answers" hidden=unless(|_| true) inert=is_outdated>
                     <section class="setup-verdict">
                         <div role="status">
@@ -159,9 +190,9 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
                 </div>
             </div>
             <div class="dialog-buttons">
-                <input readonly aria-label="Link to these logs" prop:value=move || setup.link().filter(|_| !is_outdated()).unwrap_or_default().address />
+                <input readonly aria-label="Link to these logs" prop:value=|| link().filter(|_| !is_outdated()).unwrap_or_default().address />
                 <button disabled=unless(|_| !is_outdated()) on:click=act(copy_link)>"Copy link"</button>
-                <span role="status" class:silent=move || setup.outcome.read().is_empty()>{move || setup.outcome.get()}</span>
+                <span role="status" class:silent=|| outcome().read().is_empty()>{|| outcome().get()}</span>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
                 <button data-do="run-logs" disabled=unless(can_run) on:click=act(|| run(LogsRun::Start(None)))>"Run it"</button>
             </div>

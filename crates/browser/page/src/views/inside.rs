@@ -13,7 +13,7 @@ use raft_core::{LogIndex, NodeId};
 use story::cards::SentMessage;
 use story::flights::Flight;
 
-use super::asking::questions;
+use super::asking;
 use super::common::widgets::{flag, text};
 use crate::model::Model;
 use crate::shell::host::model;
@@ -38,13 +38,14 @@ enum Subject {
 #[component]
 pub(crate) fn Inside() -> impl IntoView {
     let subject = Memo::new(|_| subject(&model()));
+    let is_covered = Memo::new(|_| asking::with_why(|_| true));
     Effect::new(move || {
         let entry = match subject.get() {
             Subject::Entry(id, index) => Some((id, index)),
             _ => None,
         };
-        if !questions().is_open.get() {
-            questions().meant.set(Vec::from_iter(entry));
+        if !is_covered.get() {
+            asking::meant().set(Vec::from_iter(entry));
         }
     });
     let title = text(|model| match signals().selected.get() {

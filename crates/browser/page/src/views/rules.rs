@@ -17,6 +17,7 @@ use super::asking::what_if_button::WhatIfButton;
 use super::common::dialog;
 use super::common::widgets::{self, act, flag, panel_flag, panel_text, text};
 use super::settings::extensions;
+use crate::model::searches::SearchCommand;
 use crate::model::{Command, Model};
 use crate::shell::browser::{self, site_files};
 use crate::shell::frames;
@@ -173,7 +174,7 @@ pub(crate) fn RulesDialog() -> impl IntoView {
     let is_unchanged =
         |model: &Model| form().ticked.get() == in_force(model) && form().features.get() == model.options().features;
     view! {
-        <dialog id=DIALOG class="rules" aria-labelledby="rules-title" on:close=widgets::on(|_: web_sys::Event| question_views::call(|views| (views.cancel_what_breaks)()))>
+        <dialog id=DIALOG class="rules" aria-labelledby="rules-title" on:close=widgets::on(|_: web_sys::Event| send(SearchCommand::CancelBrokenRun))>
             <h2 id="rules-title" tabindex="-1" autofocus>"Rules of Raft"</h2>
             <p>"Untick a rule, cause some faults, and see what breaks. A run in which a rule was ever off is labelled “rule off”."</p>
             <p class="rules-label" hidden=panel_flag(|panel| panel.ablation.label.is_none())>

@@ -15,9 +15,9 @@ use super::asking::question_views::{self, QuestionViews};
 use super::common::menu;
 use super::common::widgets::{self, RequestButton, act};
 use crate::model::Command;
+use crate::shell::address;
 use crate::shell::browser::{self, clipboard};
 use crate::shell::host::{model, notify, report, send};
-use crate::shell::learn::learning;
 use crate::shell::learn::own_lessons;
 use crate::shell::sharing;
 use crate::shell::sharing::run_in;
@@ -122,7 +122,7 @@ fn take_drops() {
             }
             event.prevent_default();
             open_all(dropped.files());
-            if let Some(base64) = learning::lesson_in(address.trim()) {
+            if let Some(base64) = address::lesson_in(address.trim()) {
                 own_lessons::teach(TeachRequest::ReadLink(base64));
             }
             if let Some(link) = link {

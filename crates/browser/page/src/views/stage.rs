@@ -31,14 +31,11 @@ pub(super) use self::wall::{CutButton, Walls};
 pub(super) use self::you::You;
 use super::asking::what_if_button::WhatIfButton;
 use super::common::widgets::flag;
-use crate::model::Command;
 use crate::shell::browser;
 use crate::shell::frames;
-use crate::shell::host::{model, send};
+use crate::shell::host::model;
 use crate::shell::learn::learning::learning;
-use crate::shell::learn::teaching::editor;
 use crate::shell::signals::signals;
-use crate::state::folds::Unfolded;
 use crate::state::stage::needs::needs;
 use next_step::NextStep;
 
@@ -73,10 +70,4 @@ pub(super) fn start() {
     browser::on(&browser::window(), "resize", frames::touch);
     // A click may crash a node, which must have reported its last heartbeats by then.
     browser::on(&browser::window(), "pointerdown", frames::touch);
-    // A teacher writes a lesson with all panels at hand.
-    Effect::new(|| {
-        if editor().is_open.get() {
-            untrack(|| send(Command::SetUnfolded(Unfolded::ALL)));
-        }
-    });
 }

@@ -22,7 +22,7 @@ use crate::shell::signals::signals;
 
 use super::common::widgets::{self, act, flag, item, list, text};
 use crate::shell::browser;
-use crate::shell::what_if::episodes::{Episodes, ask};
+use crate::shell::episodes::{Episodes, ask};
 use crate::state::inside::selection::SideTab;
 
 const OFFERS_MAX: usize = 4;

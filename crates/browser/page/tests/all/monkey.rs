@@ -11,6 +11,7 @@ mod playing;
 mod progress;
 mod properties;
 mod rollbacks;
+mod side_panels;
 mod site;
 mod steps;
 mod tour;
@@ -49,6 +50,8 @@ enum Seen {
     LimitOfNodes,
     Answer,
     SameScreens,
+    ReturnFromCause,
+    StepOfHistory,
 }
 
 /// A visit, with what the monkey expects of it.
@@ -74,6 +77,7 @@ impl Monkey {
         self.check_settings();
         self.check_own_episodes();
         self.check_state_of_run();
+        self.check_address();
         self.check_click_is_told();
     }
 
@@ -125,6 +129,7 @@ impl Monkey {
         };
         let browser = Browser {
             prefers_reduced_motion: dice.below(4) == 0,
+            processors: 4,
             ..Browser::default()
         };
         let page = Page::open(site, dice, delays, browser);
@@ -193,7 +198,8 @@ fn make_visits(half: u64) {
         .chain([Goal::Present, Goal::EndOfBranch].map(Seen::Arrival))
         .chain([Seen::Still, Seen::FullSpeedAgain, Seen::Rollback, Seen::OrderedPushes])
         .chain([Seen::HurriedRoutine, Seen::MoveInDare, Seen::RestoredRuns, Seen::Answer])
-        .chain([Seen::LimitOfRuns, Seen::LimitOfNodes, Seen::SameScreens]);
+        .chain([Seen::LimitOfRuns, Seen::LimitOfNodes, Seen::SameScreens])
+        .chain([Seen::ReturnFromCause, Seen::StepOfHistory]);
     let missing: Vec<Seen> = expected.filter(|wanted| !seen.contains(wanted)).collect();
     println!("never seen: {missing:?}");
     assert_eq!(failed, [0; 0], "these seeds fail");

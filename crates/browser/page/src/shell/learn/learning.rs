@@ -5,7 +5,6 @@ use std::cell::RefCell;
 use js_sys::{Array, JSON};
 use leptos::prelude::*;
 use page_protocol::{About, Bookmark, LessonFile, LessonView};
-use web_sys::Url;
 
 use crate::model::Model;
 use crate::shell::browser::site_storage::Store;
@@ -15,11 +14,6 @@ use crate::state::learn::progress;
 
 /// The situation in which a leader sends its snapshot. A live cluster needs thousands of entries for that.
 pub(crate) const SNAPSHOT_SITUATION: &str = "snapshot-for-who-lags";
-
-/// The field of the address that names the open lesson.
-const FIELD: &str = "learn";
-/// The text before a whole lesson in an address.
-const LINK: &str = "lesson=";
 
 /// A card of the gallery.
 #[derive(Clone)]
@@ -44,8 +38,6 @@ pub(crate) struct Learning {
 thread_local! {
     static LEARNING: Learning = Learning::default();
     static FILES: RefCell<Vec<LessonFile>> = RefCell::default();
-    /// The names of the lessons from files and links, with the Base64 characters of their links.
-    static OWN: RefCell<Vec<(String, Option<String>)>> = RefCell::default();
 }
 
 pub(crate) fn learning() -> Learning {
@@ -89,18 +81,6 @@ pub(crate) async fn files() -> Option<Vec<(LessonFile, Bookmark)>> {
     Some(FILES.with_borrow(|files| files.iter().map(with_bookmark).collect()))
 }
 
-/// Returns a file of the gallery, if the files have arrived.
-pub(crate) fn file(name: &str) -> Option<LessonFile> {
-    FILES.with_borrow(|files| files.iter().find(|file| file.name.eq_ignore_ascii_case(name)).cloned())
-}
-
-/// Returns the name of the open lesson, if it is one of the gallery.
-pub(crate) fn open_name() -> Option<String> {
-    learning()
-        .lesson
-        .with_untracked(|view| Some(file(&view.as_ref()?.name)?.name))
-}
-
 /// Returns the names of the files of the gallery, if they have arrived.
 pub(crate) fn names() -> Vec<String> {
     FILES.with_borrow(|files| files.iter().map(|file| file.name.clone()).collect())
@@ -123,125 +103,6 @@ pub(crate) fn reload_bookmarks() {
             card.bookmark.set(stored);
         }
     }
-}
-
-/// What the page is about, as far as an address can say it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Topic {
-    /// The cluster or a run.
-    Runs,
-    Gallery,
-    /// The lesson of the gallery with this name.
-    Named(String),
-    /// The lesson with these Base64 characters in its link.
-    Linked(String),
-}
-
-impl Topic {
-    /// Returns what the page shows.
-    pub(crate) fn shown() -> Topic {
-        if learning().shows_gallery.get_untracked() {
-            return Topic::Gallery;
-        }
-        Topic::of_open_lesson()
-    }
-
-    /// Returns what the page shows when the gallery is closed.
-    pub(crate) fn of_open_lesson() -> Topic {
-        let base64 = || (learning().lesson).with_untracked(|view| own_base64(&view.as_ref()?.name)?);
-        let named = open_name().map(Topic::Named);
-        named.or_else(|| base64().map(Topic::Linked)).unwrap_or(Topic::Runs)
-    }
-
-    /// Returns what the address names.
-    pub(crate) fn in_address() -> Topic {
-        if address().and_then(|address| address.search_params().get(FIELD)) == Some(String::new()) {
-            return Topic::Gallery;
-        }
-        let named = named_in_address().map(Topic::Named);
-        named
-            .or_else(|| linked_in_address().map(Topic::Linked))
-            .unwrap_or(Topic::Runs)
-    }
-
-    /// Replaces the address with one that names this topic.
-    pub(crate) fn put_in_address(&self) {
-        name_in_address(match self {
-            Topic::Gallery => Some(""),
-            Topic::Named(name) => Some(name),
-            Topic::Runs | Topic::Linked(_) => None,
-        });
-        match self {
-            Topic::Linked(base64) => link_in_address(Some(base64.clone())),
-            Topic::Runs => link_in_address(None),
-            Topic::Gallery | Topic::Named(_) => {}
-        }
-    }
-}
-
-/// Returns the lesson that the address names, or an empty text for the gallery. A run in the address has priority.
-pub(crate) fn named_in_address() -> Option<String> {
-    address()
-        .filter(|address| address.hash().is_empty())?
-        .search_params()
-        .get(FIELD)
-}
-
-/// Puts the open lesson into the address, or an empty name for the gallery, so that a reload keeps it and a teacher can send it.
-pub(crate) fn name_in_address(name: Option<&str>) {
-    let (Some(address), Ok(history)) = (address(), browser::window().history()) else {
-        return;
-    };
-    let fields = address.search_params();
-    if fields.get(FIELD).as_deref() == name {
-        return;
-    }
-    fields.delete(FIELD);
-    if let Some(name) = name {
-        fields.set(FIELD, name);
-        // The gallery only covers the run or the lesson of a link.
-        if !name.is_empty() {
-            address.set_hash("");
-        }
-    }
-    let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&address.href()));
-}
-
-/// Notes that a lesson comes from a file or link.
-pub(crate) fn add_own(name: String, base64: Option<String>) {
-    if own_base64(&name).is_none() {
-        OWN.with_borrow_mut(|own| own.push((name, base64)));
-    }
-}
-
-/// Returns `Some` for a lesson from a file or link, with the Base64 characters of its link unless they are too many.
-pub(crate) fn own_base64(name: &str) -> Option<Option<String>> {
-    OWN.with_borrow(|own| Some(own.iter().find(|(known, _)| known == name)?.1.clone()))
-}
-
-/// Returns the letters of the lesson in an address. The recorder repairs what chat apps have changed in them.
-pub(crate) fn lesson_in(address: &str) -> Option<String> {
-    let link = address.split_once('#')?.1.trim_start_matches("%20");
-    Some(link.strip_prefix(LINK).or(link.strip_prefix("lesson%3D"))?.to_owned())
-}
-
-/// Returns the letters of the lesson in this tab's address.
-pub(crate) fn linked_in_address() -> Option<String> {
-    lesson_in(&address()?.hash())
-}
-
-/// Puts a whole lesson into the address, so that a reload keeps it, or takes it out.
-pub(crate) fn link_in_address(base64: Option<String>) {
-    if base64 != linked_in_address()
-        && let (Some(address), Ok(history)) = (address(), browser::window().history())
-    {
-        address.set_hash(&base64.map(|base64| [LINK, &base64].concat()).unwrap_or_default());
-        let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&address.href()));
-    }
-}
-
-fn address() -> Option<Url> {
-    Url::new(&browser::window().location().href().ok()?).ok()
 }
 
 fn key(name: &str) -> String {

@@ -1,84 +1,78 @@
-//! Connects the lesson editor to the recorder, and opens and shares lessons that are not in the gallery.
+//! Stores the draft of the lesson editor, and shares lessons that are not in the gallery.
 
-use leptos::prelude::*;
-use page_protocol::{Draft, LinkUse, TeachReport, TeachRequest};
+use page_protocol::{LinkUse, TeachRequest};
 use translation::link::Target;
 
-use crate::model::Command;
+use crate::model::editor::EditorCommand;
+use crate::model::{Command, EditorPart, LaterInput};
+use crate::shell::browser::site_storage::Store;
 use crate::shell::browser::{self, clipboard};
-use crate::shell::host::{self, model, send};
-use crate::shell::learn::learning;
-use crate::shell::learn::teaching::editor;
+use crate::shell::host::{self, send};
 use crate::shell::sharing::{copy_and_tell, copy_link, link_to};
-use crate::state::inside::selection::SideTab;
 
+/// The keys of the stored draft, and of whether this tab shows the editor.
+const DRAFT: &str = "draft";
+const IS_OPEN: &str = "editor";
 /// The height of a frame with a lesson, in pixels.
 const FRAME_PX: u32 = 720;
 
-/// Sends a request of the editor to the recorder, or says why there is none.
-pub(crate) fn teach(request: TeachRequest) {
-    editor().refusal.set(String::new());
-    if matches!(request, TeachRequest::Link(..)) {
-        clipboard::reserve();
+/// Opens the editor if it was open before a reload, and starts to follow other tabs.
+pub(crate) fn resume_editor() {
+    browser::on(&browser::window(), "storage", read_draft);
+    if Store::Session.get(IS_OPEN).is_some() {
+        open_editor(EditorCommand::Resume);
     }
-    send(Command::Teach(request));
 }
 
 /// Shows the editor in place of the gallery and the open lesson.
 pub(crate) fn write_lesson() {
-    if learning::open_name().is_some() && model().shows_past() {
-        // Closing the lesson would take away the run that the teacher is looking at.
-        return add_step();
-    }
-    send(Command::CloseLesson);
-    send(Command::CloseGallery);
-    editor().set_open(true);
-    browser::focus(".editor");
+    open_editor(EditorCommand::Open);
 }
 
 /// Begins a step at the shown instant, or moves the unfinished one there.
 pub(crate) fn add_step() {
-    let editor = editor();
-    send(Command::CloseGallery);
-    editor.set_open(true);
-    send(Command::ShowTab(SideTab::Story));
-    let form = editor.form.get_untracked().unwrap_or_default();
-    let steps = editor.draft.get_untracked().steps.into_iter().enumerate();
-    let others = steps.filter(|(position, _)| Some(*position) != form.position);
-    teach(TeachRequest::Inspect(others.map(|(_, step)| step.anchor).collect()));
-    editor.awaited.set(Some(form));
+    open_editor(EditorCommand::AddStep);
 }
 
-/// Opens the lesson in this tab's address, if there is one.
-pub(crate) fn open_lesson_link() {
-    if let Some(base64) = learning::linked_in_address() {
-        send(Command::OpenLessonLink(base64));
+fn open_editor(command: EditorCommand) {
+    read_draft();
+    send(command);
+}
+
+fn read_draft() {
+    host::answer(LaterInput::StoredDraft(Store::Local.get(DRAFT)));
+}
+
+pub(crate) fn store_draft(text: &str) {
+    Store::Local.set(DRAFT, text);
+    let stored = Store::Local.get(DRAFT);
+    if stored.as_deref() != Some(text) {
+        host::answer(LaterInput::DraftNotStored(stored));
     }
 }
 
-/// Handles what the recorder reports to the editor.
-pub(crate) fn handle_report(report: TeachReport) {
-    let editor = editor();
-    match report {
-        TeachReport::Findings(findings) => {
-            let anchor = findings.anchor;
-            if let Some(draft) = editor.open_form(findings) {
-                send(Command::Teach(TeachRequest::Pack(draft, anchor)));
-            }
-        }
-        TeachReport::Packed(anchor, run, start) => editor.store_run(anchor, (run, start)),
-        TeachReport::Checked(draft) => editor.replace(Draft {
-            title: editor.draft.get_untracked().title,
-            ..draft
-        }),
-        TeachReport::Refused(why) => editor.refusal.set(why),
-        TeachReport::Link(base64, purpose) => copy_lesson_link(base64, purpose),
-        TeachReport::Read(file, base64) => {
-            learning::add_own(file.name.clone(), base64);
-            let bookmark = learning::bookmark(&file.name);
-            send(Command::OpenLesson(file, bookmark));
-        }
+pub(crate) fn store_editor_open(is_open: bool) {
+    if is_open {
+        Store::Session.set(IS_OPEN, "yes");
+    } else {
+        Store::Session.remove(IS_OPEN);
     }
+}
+
+pub(crate) fn focus_editor(part: EditorPart) {
+    browser::focus(match part {
+        EditorPart::Whole => ".editor",
+        EditorPart::StepTitle => "[name=step-title]",
+        EditorPart::AddButton => ".editor [data-do=add-step]",
+    });
+}
+
+/// Sends a request to the recorder. For a link, it reserves the clipboard, which needs the person's click.
+pub(crate) fn teach(request: TeachRequest) {
+    if matches!(request, TeachRequest::Link(..)) {
+        clipboard::reserve();
+    }
+    send(Command::Teach(request));
 }
 
 /// Copies the link with these Base64 characters, or has the person copy it. A lesson that is too long has no Base64 characters.

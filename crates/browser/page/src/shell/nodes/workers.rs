@@ -136,11 +136,6 @@ pub(crate) fn ask_for_reports(id: NodeId, until: Instant) {
     post_parcel(id, &parcel, None);
 }
 
-/// Reports whether the Workers were told that the page dozes.
-pub(crate) fn page_dozes() -> bool {
-    PAGE_DOZES.get()
-}
-
 /// Tells the Workers whether their reports of mere heartbeats can wait, if that has changed.
 pub(crate) fn set_page_dozes(dozes: bool) {
     if PAGE_DOZES.replace(dozes) != dozes {

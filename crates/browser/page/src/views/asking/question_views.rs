@@ -11,8 +11,6 @@ use raft_core::Rule;
 /// What other views need of them.
 #[derive(Clone, Copy)]
 pub(crate) struct QuestionViews {
-    /// Asks why, and shows the answer. Without a question, it asks about the shown sentence.
-    pub(crate) ask_why: fn(Option<String>),
     pub(crate) open_logs: fn(),
     pub(crate) open_picture: fn(),
     pub(crate) copy_link: fn(),
@@ -22,7 +20,6 @@ pub(crate) struct QuestionViews {
     pub(crate) copy_dare_link: fn(),
     /// The button that opens a run without a rule. It gets the id of the rule's title, and what to do when the run is shown.
     pub(crate) what_breaks: fn(Rule, String, fn()) -> AnyView,
-    pub(crate) cancel_what_breaks: fn(),
     /// The notices about the shown run: how it was found, or what is altered.
     pub(crate) notices: fn() -> AnyView,
     pub(crate) editor: fn() -> AnyView,

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::questions;
+use super::close_why;
 use crate::model::Command;
 use crate::model::player::PlayerCommand;
 use crate::shell::browser;
@@ -21,7 +21,7 @@ pub(crate) fn open() {
     if !model().shows_past() && model().slowed().is_some() {
         send(PlayerCommand::Skip);
     }
-    questions().close();
+    close_why();
     send(Command::CloseGallery);
     send(Command::ShowTab(SideTab::WhatIf));
     browser::focus("#future");

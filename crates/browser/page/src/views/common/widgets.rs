@@ -8,6 +8,7 @@ use page_protocol::Request;
 use raft_core::Instant;
 
 use crate::model::Model;
+use crate::model::searches::Searches;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
 use crate::state::panel::Panel;
@@ -43,6 +44,12 @@ pub(crate) fn panel_text(look: impl Fn(&Panel) -> String + Send + 'static) -> Te
 /// Returns a condition that depends on what the recorder has reported.
 pub(crate) fn panel_flag(look: impl Fn(&Panel) -> bool + Send + 'static) -> Flag {
     follow(signals().panel, move |model| look(model.panel()))
+}
+
+/// Returns a part of the searches. A view that calls this follows them.
+pub(crate) fn with_searches<T>(look: impl FnOnce(&Searches) -> T) -> T {
+    signals().searches.track();
+    look(model().searches())
 }
 
 /// Returns the value of a signal, or the default if its view is gone. A nested part of a removed view can be updated once more.

@@ -5,7 +5,8 @@ use page_protocol::{LogCell, LogsReport, LogsRun};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};
 
-use super::{answered, report_text, run, setup, unless};
+use super::{answered, change, chosen_cell, report_text, run, unless, with_setup};
+use crate::model::given_logs::LogsCommand;
 use crate::shell::browser;
 use crate::state::given_logs::LogEdit;
 use crate::views::common::widgets::{self, act, item, list, pressed};
@@ -35,7 +36,7 @@ fn fate_of(report: &LogsReport, cell: LogCell) -> Fate {
 
 /// Returns the chosen entry, if it still exists.
 fn chosen(report: &LogsReport) -> Option<LogCell> {
-    setup().chosen.get().filter(|cell| term_of(report, *cell).is_some())
+    chosen_cell().get().filter(|cell| term_of(report, *cell).is_some())
 }
 
 fn overwriter_of_chosen(report: &LogsReport) -> Option<String> {
@@ -91,7 +92,7 @@ fn edit_button(label: &'static str, edit: fn(&LogsReport) -> Option<LogEdit>) ->
     let click = act(move || {
         untrack(|| answered(edit))
             .into_iter()
-            .for_each(|edit| setup().edit(edit))
+            .for_each(|edit| change(LogsCommand::Edit(edit)))
     });
     view! { <button aria-disabled=report_text(is_blocked) on:click=click>{label}</button> }
 }
@@ -103,8 +104,7 @@ pub(super) fn section() -> AnyView {
         None => "Choose an entry to ask about it or to change it.".to_owned(),
     };
     let overwrite = act(|| {
-        setup()
-            .chosen
+        chosen_cell()
             .get_untracked()
             .map(LogsRun::Overwrite)
             .into_iter()
@@ -150,12 +150,12 @@ fn node_row(row: usize) -> AnyView {
             .unwrap_or_default()
     });
     let is_down = move || answered(|report| report.given.nodes.get(row).is_some_and(|node| node.is_down));
-    let toggle = widgets::on(move |_: web_sys::Event| setup().edit(LogEdit::ToggleDown(row)));
+    let toggle = widgets::on(move |_: web_sys::Event| change(LogsCommand::Edit(LogEdit::ToggleDown(row))));
     let append = act(move || {
-        setup().edit(LogEdit::Append(row));
-        setup().chosen.set(Some(LogCell {
+        change(LogsCommand::Edit(LogEdit::Append(row)));
+        chosen_cell().set(Some(LogCell {
             row,
-            index: untrack(|| answered(length)),
+            index: untrack(|| with_setup(|setup| Some(setup.given.as_ref()?.nodes.get(row)?.log.len()))).unwrap_or(0),
         }));
     });
     let id = format!("given-{row}");
@@ -183,7 +183,7 @@ fn entry(cell: LogCell) -> AnyView {
             class:safe=has_fate(Fate::Safe) class:culprit=has_fate(Fate::Wrong)
             tabindex=report_text(move |it| if is_stop(it) { "0" } else { "-1" }.to_owned())
             aria-label=report_text(move |it| describe(it, cell)) aria-current=report_text(move |it| pressed(chosen(it) == Some(cell)))
-            on:click=act(move || setup().chosen.set(Some(cell)))>{report_text(move |it| term(it).to_string())}</button>
+            on:click=act(move || chosen_cell().set(Some(cell)))>{report_text(move |it| term(it).to_string())}</button>
     }
     .into_any()
 }
@@ -205,6 +205,6 @@ fn follow_arrow(event: &KeyboardEvent) -> Option<()> {
         answered(|report| Some(report.given.nodes.get(row)?.log.len()))
     })?);
     browser::find(&format!("[data-cell='{row} {index}']"))?.focus().ok()?;
-    setup().chosen.set(Some(LogCell { row, index }));
+    chosen_cell().set(Some(LogCell { row, index }));
     Some(())
 }

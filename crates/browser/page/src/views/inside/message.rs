@@ -1,15 +1,16 @@
 //! The card of a message: its fields, what its receiver does with it, and what a person can do to it.
 
 use leptos::prelude::*;
-use page_protocol::Request;
+use node::codec;
+use page_protocol::{Question, Request};
 use story::cards::{CardRequest, MessageCard, SentMessage};
 
 use super::instant::{grabbed, held_operations};
 use super::{parts, rule};
 use crate::shell::browser;
 use crate::shell::host::{model, send};
+use crate::shell::replies;
 use crate::shell::signals::signals;
-use crate::shell::why::fetch_card;
 use crate::views::common::widgets::{act, current, item, panel_list, text};
 
 pub(super) fn body(sent: SentMessage) -> AnyView {
@@ -76,7 +77,7 @@ fn follow(sent: SentMessage) -> (RwSignal<Option<MessageCard>>, RwSignal<String>
             return asked;
         }
         is_asking.set(true);
-        let answer = untrack(|| fetch_card(&CardRequest::Message(sent)));
+        let answer = untrack(|| replies::fetch(Question::Card(codec::encode(&CardRequest::Message(sent)))));
         browser::spawn(async move {
             let answer = answer.await;
             refusal.try_set(answer.as_ref().err().cloned().unwrap_or_default());

@@ -8,7 +8,7 @@ use crate::model::Command;
 use crate::shell::browser;
 use crate::shell::frames;
 use crate::shell::host::{model, send};
-use crate::views::asking::{self, questions};
+use crate::views::asking::{self, meant};
 use crate::views::common::widgets::{self, Text, act, current, item, list};
 
 /// Returns a title with a button that closes the card, a body that scrolls, and the actions below it.
@@ -53,15 +53,14 @@ pub(super) fn paragraphs(lines: Vec<String>) -> AnyView {
 
 /// Lights these entries in the logs.
 pub(super) fn light(cells: Vec<LogCell>) {
-    questions().meant.set(cells);
+    meant().set(cells);
     frames::redraw();
 }
 
 /// Returns a row that lights its entries when a person points at it, taps it, or moves the focus into it.
 pub(super) fn row(class: &'static str, cells: Signal<Vec<LogCell>>, content: AnyView) -> AnyView {
-    let is_meant: widgets::Flag = Box::new(move || {
-        cells.try_with(|cells| !cells.is_empty() && *questions().meant.read() == *cells) == Some(true)
-    });
+    let is_meant: widgets::Flag =
+        Box::new(move || cells.try_with(|cells| !cells.is_empty() && *meant().read() == *cells) == Some(true));
     let point = move || {
         if let Some(cells) = cells.try_get_untracked().filter(|cells| !cells.is_empty()) {
             light(cells);

@@ -1,17 +1,20 @@
 //! The answer to *Why?*: the rule and its code, the chain of its causes, and where the time of a call went.
 
+use std::sync::Arc;
+
 use leptos::prelude::*;
 use page_protocol::{Cause, CauseMessage, Explanation, FurtherQuestion};
 use web_sys::KeyboardEvent;
 
 use super::{parts, rule};
 use crate::model::player::PlayerCommand;
+use crate::model::why::{Why, WhyAnswer, WhyCommand};
 use crate::shell::browser;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
 use crate::state::inside::selection::SideTab;
 use crate::state::inside::sentence_message::message_of;
-use crate::views::asking::{self, questions};
+use crate::views::asking::{self, with_why};
 use crate::views::common::canvas;
 use crate::views::common::widgets::{self, act, clock, flag, text};
 use crate::views::rules::exhaustive::show_what_breaks;
@@ -20,136 +23,82 @@ use crate::views::what_if::without_rule;
 /// The panel. While it is open, it takes the place of the story, or of the tab on the right.
 #[component]
 pub(crate) fn AnswerPanel() -> impl IntoView {
-    let questions = questions();
-    // A person who selects something wants to see the card.
-    Effect::new(move |before: Option<_>| {
-        let tab = signals().side_tab.get();
-        if before.is_some_and(|before| before != tab) {
-            untrack(|| questions.close());
-        }
-        tab
-    });
-    let shown_run = Memo::new(|_| {
-        signals().version.track();
-        model().shown_run()
-    });
-    Effect::new(move || {
-        let shown = shown_run.get();
-        untrack(|| questions.leave_other_runs(shown));
-    });
-    follow_sentences();
-    let title = text(
-        move |_| match (&*questions.answer.read(), &*questions.sentence.read()) {
-            (_, Some(_)) if !questions.rules.read().is_empty() => {
-                format!("{} {}", questions.rules.read()[0].outcome, "Why?")
-            }
-            (Some(answer), _) => answer.title.clone(),
+    // The parts of the card stay while only the visited cause changes.
+    let answer = Memo::new(|_| with_why(|why| Arc::clone(&why.answer)));
+    start_at_top(answer);
+    let title = text(move |_| {
+        let answer = answer.get();
+        match (&answer.sentence, answer.rules.first(), &answer.explanation) {
+            (Some(_), Some(rule), _) => format!("{} {}", rule.outcome, "Why?"),
+            (_, _, Some(explanation)) => explanation.title.clone(),
             _ => "Why?".to_owned(),
-        },
-    );
+        }
+    });
     let change = move |later: bool, name: &'static str, hint: &'static str| {
         view! {
             <button data-do=if later { "next-change" } else { "previous-change" } title=hint
-                aria-disabled=text(move |_| questions.change(later).is_none().to_string())
-                on:click=act(move || questions.go_to_change(later))>{name}</button>
+                aria-disabled=text(move |_| with_why(|why| why.change(later)).is_none().to_string())
+                on:click=act(move || send(WhyCommand::GoToChange { later }))>{name}</button>
         }
     };
-    let never_changes =
-        flag(move |_| questions.follows.get() || questions.change(false).or(questions.change(true)).is_none());
+    let never_changes = flag(|_| !with_why(|why| !why.follows() && why.change(false).or(why.change(true)).is_some()));
     let turn = |command: PlayerCommand, name: &'static str, sign: &'static str| view! { <button aria-label=name title=name on:click=act(move || send(command.clone()))>{sign}</button> };
     let actions = view! {
         <div hidden=never_changes>
             {change(false, "‹ Previous change", "Show when this value changed before (←)")}
             {change(true, "Next change ›", "Show when this value changes next (→)")}
         </div>
-        <div class="answer-turns" hidden=flag(move |_| !questions.follows.get())>{turn(PlayerCommand::Previous, "Previous sentence", "‹")}{turn(PlayerCommand::Next, "Next sentence", "›")}</div>
+        <div class="answer-turns" hidden=flag(|_| !with_why(Why::follows))>{turn(PlayerCommand::Previous, "Previous sentence", "‹")}{turn(PlayerCommand::Next, "Next sentence", "›")}</div>
     };
-    let message = move || {
-        questions
-            .sentence
-            .read()
-            .as_ref()
-            .and_then(|it| message_of(it, model().shown_lanes()))
-    };
+    let message = move || message_of(answer.get().sentence.as_ref()?, model().shown_lanes());
     let switch = move || {
-        questions
-            .rules
-            .read()
-            .iter()
-            .find_map(|it| it.switch)
-            .filter(|_| !model().shows_lesson())
+        let switch = answer.get().rules.iter().find_map(|it| it.switch);
+        switch.filter(|_| !model().shows_lesson())
     };
     let content = view! {
-        <p class="answer-refusal" role="status">{text(move |_| questions.refusal.get())}</p>
-        {rules}
+        <p class="answer-refusal" role="status">{text(move |_| answer.get().refusal.clone())}</p>
+        {move || rules(&answer.get())}
         {move || switch().map(|rule| view! { <p class="answer-without">{without_rule::button(rule)}</p> })}
         {move || message().map(|flight| view! { <p class="answer-message">"The message: "{asking::message_button(flight)}</p> })}
-        <h4 hidden=flag(move |_| questions.rules.read().is_empty() || questions.answer.read().is_none())>"The causes"</h4>
-        {move || questions.answer.get().map(body)}
-        {move || switch().map(|rule| show_what_breaks(rule, "answer-title".to_owned(), || asking::questions().close_here()))}
+        <h4 hidden=flag(move |_| answer.with(|it| it.rules.is_empty() || it.explanation.is_none()))>"The causes"</h4>
+        {move || answer.get().explanation.clone().map(body)}
+        {move || switch().map(|rule| show_what_breaks(rule, "answer-title".to_owned(), asking::close_why_here))}
     };
     view! {
-        <section class="inside answer" aria-labelledby="answer-title" tabindex="-1" hidden=flag(move |_| !questions.is_open.get())
-            aria-busy=text(move |_| questions.is_waiting.get().to_string()) on:keydown=widgets::on(key_down)>
+        <section class="inside answer" aria-labelledby="answer-title" tabindex="-1" hidden=flag(|_| !with_why(|_| true))
+            aria-busy=text(|_| with_why(|why| why.is_waiting).to_string()) on:keydown=widgets::on(key_down)>
             {parts::frame("answer", title, close, content.into_any(), actions.into_any())}
         </section>
     }
 }
 
-/// Asks anew whenever another sentence is shown, and starts each answer at its top with its entries lit.
-fn follow_sentences() {
-    let questions = questions();
-    let shown = Memo::new(move |_| {
-        let model = model();
-        questions.follows.get().then(|| {
-            signals().version.track();
-            (model.shown_run(), model.shown_sentence())
-        })
-    });
-    Effect::new(move |followed: Option<bool>| {
-        let (model, follows) = (model(), shown.read().is_some());
-        // The visit of a cause shows another sentence, too, but belongs to this answer.
-        let is_visit = questions.visited.get_untracked().is_some() && model.shows_past() && model.chosen_at().is_none();
-        if follows && followed == Some(true) && !is_visit {
-            untrack(|| questions.ask_about_sentence());
-        }
-        follows
-    });
+/// Starts each answer at its top, with its entries lit.
+fn start_at_top(answer: Memo<Arc<WhyAnswer>>) {
     Effect::new(move || {
-        let rules = questions.rules.get();
-        if let Some(body) =
-            browser::find(".answer:not([hidden]) .card-body").filter(|_| questions.is_open.get_untracked())
-        {
+        let answer = answer.get();
+        let is_open = model().why().is_some();
+        if let Some(body) = browser::find(".answer:not([hidden]) .card-body").filter(|_| is_open) {
             body.set_scroll_top(0);
-            let mut cells = rules
-                .into_iter()
-                .take(1)
-                .flat_map(|rule| rule.checks)
-                .map(|check| check.cells);
-            untrack(|| parts::light(cells.find(|cells| !cells.is_empty()).unwrap_or_default()));
+            let mut checks = answer.rules.iter().take(1).flat_map(|rule| &rule.checks);
+            let lit = checks.find(|check| !check.cells.is_empty());
+            untrack(|| parts::light(lit.map(|check| check.cells.clone()).unwrap_or_default()));
         }
     });
 }
 
-fn rules() -> AnyView {
+fn rules(answer: &WhyAnswer) -> AnyView {
     // The title of a sentence's answer is the outcome of its first rule.
-    let is_titled = questions().sentence.read().is_some();
+    let is_titled = answer.sentence.is_some();
     let one = |(position, rule): (usize, story::cards::RuleUse)| {
         let outcome = (position > 0 || !is_titled).then(|| rule.outcome.clone());
         (outcome.map(|outcome| view! { <h4>{outcome}</h4> }), rule::in_full(rule))
     };
-    questions()
-        .rules
-        .get()
-        .into_iter()
-        .enumerate()
-        .map(one)
-        .collect_view()
-        .into_any()
+    let rules = answer.rules.iter().cloned();
+    rules.enumerate().map(one).collect_view().into_any()
 }
 
 fn close() {
-    questions().close();
+    asking::close_why();
     if signals().side_tab.get_untracked() == SideTab::Inside {
         browser::focus("#inside");
     } else {
@@ -158,13 +107,10 @@ fn close() {
 }
 
 fn key_down(event: KeyboardEvent) {
-    let questions = questions();
-    let count = questions
-        .answer
-        .with_untracked(|answer| answer.as_ref().map_or(0, |it| it.causes.len()));
-    let visited = questions.visited.get_untracked();
+    let causes = |why: &Why| why.answer.explanation.as_ref().map_or(0, |it| it.causes.len());
+    let (count, visited, follows) = untrack(|| with_why(|why| (causes(why), why.visited, why.follows())));
     let visit = |position: usize| {
-        questions.visit(position);
+        send(WhyCommand::Visit(position));
         if let Some(button) = browser::find(&format!(".causes li:nth-child({}) button", position + 1)) {
             let _ = button.focus();
         }
@@ -174,7 +120,7 @@ fn key_down(event: KeyboardEvent) {
         "Escape" => close(),
         // Arrows scroll the text or the code that has the focus.
         _ if browser::find(".answer :is(.card-body, .source):focus").is_some() => return,
-        key @ ("ArrowLeft" | "ArrowRight") if questions.follows.get_untracked() => {
+        key @ ("ArrowLeft" | "ArrowRight") if follows => {
             send(if key == "ArrowLeft" {
                 PlayerCommand::Previous
             } else {
@@ -183,7 +129,9 @@ fn key_down(event: KeyboardEvent) {
             browser::focus(".answer");
         }
         key @ ("ArrowLeft" | "ArrowRight") => {
-            questions.go_to_change(key == "ArrowRight");
+            send(WhyCommand::GoToChange {
+                later: key == "ArrowRight",
+            });
             // The buttons of the causes are replaced.
             browser::focus(".answer");
         }
@@ -198,7 +146,7 @@ fn body(answer: Explanation) -> impl IntoView {
     let parts = (!answer.parts.is_empty()).then(|| time_parts(&answer));
     let further = |FurtherQuestion { label, question }| {
         let ask = act(move || {
-            questions().ask_further(question.clone());
+            send(WhyCommand::AskFurther(question.clone()));
             browser::focus(".answer");
         });
         view! { <button on:click=ask>{label}</button> }
@@ -212,10 +160,10 @@ fn body(answer: Explanation) -> impl IntoView {
 
 fn cause((position, cause): (usize, Cause)) -> impl IntoView {
     let colour = cause.term.map_or("var(--dim)".to_owned(), canvas::term_variable);
-    let is_visited = text(move |_| (questions().visited.get() == Some(position)).to_string());
+    let is_visited = text(move |_| (with_why(|why| why.visited) == Some(position)).to_string());
     view! {
         <li style:--c=colour>
-            <button title="Show this instant" aria-current=is_visited on:click=act(move || questions().visit(position))>
+            <button title="Show this instant" aria-current=is_visited on:click=act(move || send(WhyCommand::Visit(position)))>
                 <small>{clock(cause.at)}</small>
                 <span>{cause.text}</span>
                 {cause.message.map(message)}

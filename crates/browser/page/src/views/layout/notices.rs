@@ -9,8 +9,7 @@ use crate::shell::browser::{self, builds};
 use crate::shell::host::{model, send, show_notice};
 use crate::shell::learn::learning::learning;
 use crate::shell::signals::signals;
-use crate::shell::storage_watch;
-use crate::shell::storage_watch::ask_a_person;
+use crate::shell::site_data::ask_a_person;
 use crate::state::notices::Notice;
 use crate::views::asking::question_views;
 use crate::views::common::widgets::{act, flag, text};
@@ -91,12 +90,12 @@ fn LinkToCopy() -> impl IntoView {
 #[component]
 fn StorageNotice() -> impl IntoView {
     view! {
-        <div class="notice bad storage-notice" hidden=flag(|model| storage_watch::watch().text().is_empty() || shows_simulated_lesson(model))>
-            <span>{text(|_| storage_watch::watch().text())}</span>
-            <button hidden=flag(|_| storage_watch::watch().full.get().is_empty() || storage_watch::watch().delete.get().is_empty()) on:click=act(ask_to_delete)>
-                {text(|_| storage_watch::watch().delete.get())}
+        <div class="notice bad storage-notice" hidden=flag(|model| model.storage_notice().is_empty() || shows_simulated_lesson(model))>
+            <span>{text(Model::storage_notice)}</span>
+            <button hidden=flag(|model| model.unused_clusters().is_none()) on:click=act(ask_to_delete)>
+                {text(|model| model.unused_clusters().unwrap_or_default().0)}
             </button>
-            <button hidden=flag(|_| storage_watch::watch().ask.get().is_empty()) on:click=act(ask_a_person)>{text(|_| storage_watch::watch().ask.get())}</button>
+            <button hidden=flag(|model| !model.can_ask_to_keep_data()) on:click=act(ask_a_person)>"Ask the browser to keep this site's data"</button>
         </div>
     }
 }

@@ -10,9 +10,9 @@ use crate::model::Command;
 use crate::shell::host::send;
 use crate::shell::language::translated;
 use crate::shell::later_effects;
-use crate::shell::learn::teaching::editor;
+use crate::shell::learn::own_lessons;
 use crate::shell::sharing::link;
-use crate::shell::{browser, history, script_api};
+use crate::shell::{address, browser, script_api};
 use crate::state::folds::Part;
 use crate::views::asking;
 use crate::views::common::folding::{FoldButton, WorkbenchButton};
@@ -60,8 +60,6 @@ pub(crate) fn mount() {
         starting.remove();
     }
     later_effects::start(|sentence| translated(&sentence.claim.to_string()));
-    // Signals end with the view that creates them, so these are created outside of all views.
-    asking::questions();
     let mounts: [Mount; 12] = [
         (".top", || {
             view! { <Header /><WorkbenchButton /><WholePage /><Introduction /> }.into_any()
@@ -77,7 +75,7 @@ pub(crate) fn mount() {
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
         (".cluster", || view! { <CutButton /><StageFoot /> }.into_any()),
         (".side", || {
-            editor().resume();
+            own_lessons::resume_editor();
             view! { <Side /> }.into_any()
         }),
         (".bar", || view! { <Toolbar /> }.into_any()),
@@ -104,7 +102,7 @@ pub(crate) fn mount() {
     focus::keep_in_panels();
     canvas::follow_system_colours();
     send(Command::StartRecorder);
-    history::follow();
+    address::follow();
     embedding::start();
     gallery::start();
     script_api::install();

@@ -3,10 +3,8 @@
 use leptos::prelude::*;
 
 use super::page::{Mount, mount_each};
-use crate::shell::browser;
-use crate::shell::what_if::broken_runs;
+use crate::shell::host;
 use crate::views::asking::question_views::{self, QuestionViews};
-use crate::views::asking::questions;
 use crate::views::given_logs::{self, GivenLogsDialog};
 use crate::views::inside::{Inside, why::AnswerPanel};
 use crate::views::learn::editor::LessonEditor;
@@ -19,6 +17,7 @@ use crate::views::what_if::{WhatIfPanel, without_rule};
 
 /// Mounts the views, and lets the other views use them.
 pub(crate) fn mount() {
+    host::load_question_parts();
     let mounts: [Mount; 4] = [
         ("#inside", || view! { <Inside /> }.into_any()),
         (".reading", || view! { <AnswerPanel /> }.into_any()),
@@ -30,20 +29,12 @@ pub(crate) fn mount() {
     mount_each(&mounts);
     given_logs::start();
     question_views::provide(QuestionViews {
-        ask_why: |question| {
-            match question {
-                Some(question) => questions().ask(question),
-                None => questions().ask_about_sentence(),
-            }
-            browser::focus(".answer");
-        },
         open_logs: given_logs::open,
         open_picture: picture::open,
         copy_link: episode_link::open,
         compare_dare: without_rule::compare_dare,
         copy_dare_link: without_rule::copy_dare_link,
         what_breaks: exhaustive::show_what_breaks,
-        cancel_what_breaks: broken_runs::cancel,
         editor: || view! { <LessonEditor /> }.into_any(),
         notices: || view! { <HowFound /><AlteredNotice /> }.into_any(),
     });

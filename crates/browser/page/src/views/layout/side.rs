@@ -30,7 +30,7 @@ const TABS: &[(SideTab, &str, &str, &str)] = &[
 /// Shows a tab and moves the focus to its button.
 fn turn_to(position: usize) {
     let (tab, _, _, tab_of) = TABS[position % TABS.len()];
-    asking::questions().close();
+    asking::close_why();
     send(Command::ShowTab(tab));
     browser::focus(tab_of);
 }

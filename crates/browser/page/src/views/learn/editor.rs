@@ -7,23 +7,30 @@ use page_protocol::{Draft, DraftStep, LinkUse, TeachRequest};
 
 use super::gallery;
 use crate::model::Command;
+use crate::model::editor::{Editor, EditorCommand};
 use crate::shell::browser;
-use crate::shell::host::send;
+use crate::shell::host::{model, send};
 use crate::shell::learn::learning::learning;
 use crate::shell::learn::own_lessons;
-use crate::shell::learn::teaching::editor;
-use crate::state::learn::step_form::StepForm;
+use crate::shell::signals::signals;
 use crate::views::common::widgets::{self, Flag, Item, act, clock, item, list, pressed};
+
+/// Returns a part of the editor's state. A view that calls this follows it.
+fn with_editor<T>(look: impl FnOnce(&Editor) -> T) -> T {
+    signals().editor.track();
+    look(model().editor())
+}
 
 /// The editor, while it is open and no lesson is.
 #[component]
 pub(crate) fn LessonEditor() -> impl IntoView {
     // A quick person can open it before its code has arrived.
-    if editor().is_open.get_untracked() {
+    if model().editor().is_open {
         browser::focus(".editor");
     }
     list(Box::new(|| {
-        let is_shown = editor().is_open.get() && learning().lesson.read().is_none() && !learning().is_opening.get();
+        let is_shown =
+            with_editor(|it| it.is_open) && learning().lesson.read().is_none() && !learning().is_opening.get();
         Vec::from_iter(is_shown.then(|| item(String::new(), panel)))
     }))
 }
@@ -31,13 +38,13 @@ pub(crate) fn LessonEditor() -> impl IntoView {
 fn panel() -> impl IntoView {
     let is_folded = RwSignal::new(false);
     let close = act(|| {
-        editor().set_open(false);
+        send(EditorCommand::Close);
         gallery::focus_button();
     });
     let content = list(Box::new(|| {
         vec![
-            match editor().form.with(|form| form.as_ref().map(|form| form.step.anchor)) {
-                Some((at, hash)) => item(format!("{} {hash} {}", at.0, editor().other_changes.get()), form::form),
+            match with_editor(|it| Some((it.form.as_ref()?.step.anchor, it.other_changes))) {
+                Some(((at, hash), changes)) => item(format!("{} {hash} {changes}", at.0), form::form),
                 None => item(String::new(), overview),
             },
         ]
@@ -51,20 +58,15 @@ fn panel() -> impl IntoView {
                 <button aria-label="Close the editor" title="Your draft is kept" on:click=close>"×"</button>
             </div>
             {content}
-            <p class="editor-refusal" role="alert">{|| editor().refusal.get()}</p>
+            <p class="editor-refusal" role="alert">{|| with_editor(|it| it.refusal.clone())}</p>
         </section>
     }
 }
 
 fn overview() -> impl IntoView {
-    let titled = widgets::on(|event: web_sys::Event| {
-        editor().draft.write().title = event_target_value(&event);
-        editor().store();
-    });
+    let titled = widgets::on(|event: web_sys::Event| send(EditorCommand::SetTitle(event_target_value(&event))));
     let steps = list(Box::new(|| {
-        editor()
-            .draft
-            .with(|draft| draft.steps.iter().enumerate().map(row).collect())
+        with_editor(|it| it.draft.steps.iter().enumerate().map(row).collect())
     }));
     let preview = |draft| {
         send(Command::SendMotionPreference);
@@ -81,12 +83,12 @@ fn overview() -> impl IntoView {
     });
     let delete = act(move || {
         is_asking.set(false);
-        editor().replace(Draft::default());
+        send(EditorCommand::DeleteDraft);
     });
     view! {
         <div class="lesson-body">
             <label><span>"Title of the lesson"</span>
-                <input type="text" name="lesson-title" maxlength="120" prop:value=|| editor().draft.read().title.clone() on:input=titled />
+                <input type="text" name="lesson-title" maxlength="120" prop:value=|| with_editor(|it| it.draft.title.clone()) on:input=titled />
             </label>
             <ol class="draft-steps">{steps}</ol>
             <p class="how">"Show an instant on the timeline, then add a step there. To continue the story, act on a node at that instant: a branch keeps the link short."</p>
@@ -103,7 +105,7 @@ fn overview() -> impl IntoView {
             </div>
         </div>
         <div class="lesson-foot">
-            <button data-do="draft-undo" disabled=|| editor().earlier.read().is_empty() on:click=act(|| editor().undo())>"Undo"</button>
+            <button data-do="draft-undo" disabled=|| with_editor(|it| it.earlier.is_empty()) on:click=act(|| send(EditorCommand::Undo))>"Undo"</button>
             {draft_button("draft-preview", "Preview", preview)}
             <button data-do="add-step" class="on" on:click=act(own_lessons::add_step)>"Add a step"</button>
         </div>
@@ -111,41 +113,27 @@ fn overview() -> impl IntoView {
 }
 
 fn has_no_step() -> Flag {
-    Box::new(|| editor().draft.read().steps.is_empty())
+    Box::new(|| with_editor(|it| it.draft.steps.is_empty()))
 }
 
 fn draft_button(name: &'static str, label: &'static str, request: fn(Draft) -> TeachRequest) -> AnyView {
-    let click = act(move || own_lessons::teach(request(editor().draft.get_untracked())));
+    let click = act(move || {
+        let draft = model().editor().draft.clone();
+        own_lessons::teach(request(draft));
+    });
     view! { <button data-do=name disabled=has_no_step() on:click=click>{label}</button> }.into_any()
 }
 
 fn row((position, step): (usize, &DraftStep)) -> Item {
     let (at, title, number) = (clock(step.anchor.0), step.title.clone(), position + 1);
-    let show = move |edits: bool| {
-        let draft = editor().draft.get_untracked();
-        let step = draft.steps.get(position).filter(|_| edits).cloned();
-        editor().awaited.set(step.map(|step| StepForm {
-            position: Some(position),
-            step,
-            ..StepForm::default()
-        }));
-        own_lessons::teach(TeachRequest::Show(draft, position as u32));
-    };
-    let delete = move || {
-        let mut draft = editor().draft.get_untracked();
-        if position < draft.steps.len() {
-            draft.steps.remove(position);
-            own_lessons::teach(TeachRequest::Check(draft));
-        }
-    };
     item(format!("{position} {at} {title}"), move || {
         view! {
             <li>
-                <button title="Show this instant" on:click=act(move || show(false))>
+                <button title="Show this instant" on:click=act(move || send(EditorCommand::ShowStep(position)))>
                     <span class="num">{at}</span><span data-own-text="">{title}</span>
                 </button>
-                <button data-do="step-edit" aria-label=format!("Edit step {number}") on:click=act(move || show(true))>"Edit"</button>
-                <button data-do="step-delete" aria-label=format!("Delete step {number}") on:click=act(delete)>"×"</button>
+                <button data-do="step-edit" aria-label=format!("Edit step {number}") on:click=act(move || send(EditorCommand::EditStep(position)))>"Edit"</button>
+                <button data-do="step-delete" aria-label=format!("Delete step {number}") on:click=act(move || send(EditorCommand::DeleteStep(position)))>"×"</button>
             </li>
         }
     })

@@ -6,13 +6,13 @@ use leptos::prelude::*;
 use web_sys::KeyboardEvent;
 
 use self::path::Shown;
-use crate::model::Command;
-use crate::shell::browser;
+use crate::model::{Command, Fragment, Topic};
 use crate::shell::host::send;
 use crate::shell::language::translated;
 use crate::shell::learn::learning::{self, learning};
 use crate::shell::learn::learning_path;
 use crate::shell::learn::own_lessons;
+use crate::shell::{address, browser};
 use crate::state::learn::learning_path::has_words;
 use crate::views::asking::question_views;
 use crate::views::asking::what_if_button;
@@ -49,11 +49,12 @@ pub(crate) fn LearnButton() -> impl IntoView {
 /// Opens what the address names.
 pub(crate) fn start() {
     browser::on(&browser::window(), "storage", learning::reload_bookmarks);
-    match learning::named_in_address() {
-        Some(name) if name.is_empty() => open(),
-        Some(name) => send(Command::OpenNamedLesson(name)),
-        None if learning::linked_in_address().is_some() => own_lessons::open_lesson_link(),
-        None => {}
+    let address = address::read();
+    match (address.topic(), address.fragment) {
+        (Topic::Gallery, None) => open(),
+        (Topic::Named(name), _) => send(Command::OpenNamedLesson(name)),
+        (_, Some(Fragment::Lesson(base64))) => send(Command::OpenLessonLink(base64)),
+        _ => {}
     }
 }
 

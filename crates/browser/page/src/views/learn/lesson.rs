@@ -22,7 +22,7 @@ use crate::model::Command;
 use crate::model::player::PlayerCommand;
 use crate::shell::host::model;
 use crate::shell::host::send;
-use crate::shell::learn::learning::{self, learning};
+use crate::shell::learn::learning::learning;
 use crate::shell::learn::learning_path::name_after;
 use crate::shell::learn::own_lessons;
 use crate::shell::signals::signals;
@@ -213,7 +213,7 @@ fn go_on() {
 
 /// Returns a button that shares a lesson from a file or link.
 fn share_button(name: &'static str, label: &'static str, purpose: LinkUse) -> impl IntoView {
-    let base64 = || with_lesson(|view| learning::own_base64(&view.name));
+    let base64 = || with_lesson(|_| model().link_of_own_lesson().cloned());
     let copy = act(move || own_lessons::copy_lesson_link(untrack(base64).flatten(), purpose));
     view! { <button data-do=name hidden=move || base64().is_none() on:click=copy>{label}</button> }
 }

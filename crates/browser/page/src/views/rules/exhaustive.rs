@@ -3,24 +3,48 @@
 use leptos::prelude::*;
 use page_protocol::{BrokenRun, Possibility, SearchBounds, Way};
 use raft_core::Rule;
+use wasm_bindgen_futures::JsFuture;
 
-use crate::shell::what_if::broken_runs::{self, broken_runs};
+use crate::model::searches::SearchCommand;
+use crate::shell::browser;
+use crate::shell::host::send;
+use crate::shell::replies::promise_of;
 use crate::state::rules::exhaustive::{effort, grouped, how_found, kind_of_run, name_of_run, named_bounds};
-use crate::views::common::widgets::{self, Flag, Text, act, item};
+use crate::views::common::widgets::{self, Flag, Text, act, item, with_searches};
 
 /// The button that opens a run without this rule, with the progress of its search. `about` is the id of the rule's title.
 pub(crate) fn show_what_breaks(rule: Rule, about: String, then: fn()) -> AnyView {
-    let running = move || broken_runs().running.get().filter(|(of, _)| *of == rule);
-    let click = act(move || match untrack(running) {
-        Some(_) => broken_runs::cancel(),
-        None => broken_runs::show(rule, then),
+    let runs = move || with_searches(|searches| searches.missing_rule() == Some(rule));
+    let click = act(move || {
+        if untrack(runs) {
+            return send(SearchCommand::CancelBrokenRun);
+        }
+        let opened = JsFuture::from(promise_of(|ticket| SearchCommand::ShowBrokenRun(ticket, rule).into()));
+        browser::spawn(async move {
+            if opened.await.is_ok() {
+                then();
+            }
+        });
     });
-    let is_idle: Flag = Box::new(move || running().is_none());
-    let label: Text = Box::new(move || running().map_or("Show what breaks without it", |_| "Cancel").to_owned());
-    let progress: Text = Box::new(move || running().and_then(|(_, so_far)| so_far.map(effort)).unwrap_or_default());
+    let is_idle: Flag = Box::new(move || !runs());
+    let label: Text = Box::new(move || {
+        if runs() {
+            "Cancel"
+        } else {
+            "Show what breaks without it"
+        }
+        .to_owned()
+    });
+    let progress: Text = Box::new(move || {
+        let so_far = with_searches(|searches| searches.broken_runs.effort).filter(|_| runs());
+        so_far.map(effort).unwrap_or_default()
+    });
     let failure: Text = Box::new(move || {
-        let failure = broken_runs().failure.get().filter(|(of, _)| *of == rule);
-        failure.map(|(_, why)| why).unwrap_or_default()
+        let failure = with_searches(|searches| searches.broken_runs.failure.clone());
+        failure
+            .filter(|(of, _)| *of == rule)
+            .map(|(_, why)| why)
+            .unwrap_or_default()
     });
     view! {
         <div class="rule-breaks">
@@ -37,7 +61,7 @@ pub(crate) fn show_what_breaks(rule: Rule, about: String, then: fn()) -> AnyView
 pub(crate) fn HowFound() -> impl IntoView {
     widgets::panel_list(|panel| {
         let is_shown = |run: &&BrokenRun| panel.shown().is_some_and(|shown| shown.name == name_of_run(run));
-        let shown = (broken_runs().found).with(|found| found.iter().find(is_shown).cloned());
+        let shown = with_searches(|searches| searches.broken_runs.found.iter().find(is_shown).cloned());
         Vec::from_iter(shown.map(|run| item(run.rule.name().to_owned(), move || notice(&run))))
     })
 }

@@ -1,21 +1,23 @@
 //! The questions before something is deleted for good: a node's disk, this cluster, or clusters that are not open in any tab.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 
 use leptos::prelude::*;
+use page_protocol::Request;
 use raft_core::NodeId;
 use trace::UserAction;
 
 use crate::model::Command;
-use crate::shell::host::send;
-use crate::shell::storage_watch::delete_doomed;
-use crate::shell::{frames, storage_watch};
+use crate::shell::frames;
+use crate::shell::host::{model, send};
 use crate::views::common::dialog::{DELETE, START_OVER, WIPE, close, open};
 use crate::views::common::widgets::{act, flag, text};
 
 thread_local! {
     /// The node that the question is about.
     static WIPING: Cell<NodeId> = const { Cell::new(NodeId(1)) };
+    /// The label and the clusters that the question is about. Clusters that are found later are not deleted.
+    static DOOMED: RefCell<(String, Vec<String>)> = RefCell::default();
 }
 
 /// Asks whether to wipe a node's disk.
@@ -27,8 +29,14 @@ pub(crate) fn ask_to_wipe(id: NodeId) {
 
 /// Asks whether to delete the unused clusters.
 pub(crate) fn ask_to_delete() {
-    storage_watch::watch().prepare_question();
+    DOOMED.set(model().unused_clusters().unwrap_or_default());
+    frames::touch();
     open(DELETE);
+}
+
+fn delete_doomed() {
+    let (own, names) = (model().cluster_name(), DOOMED.with_borrow(|(_, names)| names.clone()));
+    send(Request::DeleteUnused { own, names });
 }
 
 /// The dialogs, closed.
@@ -63,8 +71,8 @@ fn WipeDialog() -> impl IntoView {
 fn DeleteDialog() -> impl IntoView {
     view! {
         <dialog id="delete-dialog" aria-labelledby="delete-title">
-            <h2 id="delete-title">{text(|_| storage_watch::watch().question.get())}</h2>
-            <p>{text(|_| format!("This deletes all data of {}. It cannot be undone.", storage_watch::watch().doomed.get().join(", ")))}</p>
+            <h2 id="delete-title">{text(|_| DOOMED.with_borrow(|(label, _)| format!("{label}?")))}</h2>
+            <p>{text(|_| format!("This deletes all data of {}. It cannot be undone.", DOOMED.with_borrow(|(_, names)| names.join(", "))))}</p>
             <div class="dialog-buttons">
                 <button autofocus on:click=act(|| close(DELETE))>"Cancel"</button>
                 <button class="danger" on:click=act(|| { close(DELETE); delete_doomed(); })>"Delete"</button>

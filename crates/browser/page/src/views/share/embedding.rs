@@ -7,8 +7,8 @@ use web_sys::{Event, MouseEvent};
 
 use crate::shell::browser::clipboard;
 use crate::shell::frames;
-use crate::shell::host::notify;
-use crate::shell::learn::learning::{self, learning};
+use crate::shell::host::{model, notify};
+use crate::shell::learn::learning::learning;
 use crate::shell::sharing::{copy_link, link_to};
 use crate::shell::{browser, stored_settings};
 use crate::views::common::dialog;
@@ -131,6 +131,6 @@ pub(crate) fn open() {
 
 /// Returns the link for a frame with one part of this page.
 fn frame_link(part: &str) -> Link {
-    let lesson = learning::open_name().filter(|_| part == "lesson");
+    let lesson = model().name_in_gallery().cloned().filter(|_| part == "lesson");
     link_to(Target::Frame(part, lesson.as_deref()))
 }

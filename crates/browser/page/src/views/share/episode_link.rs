@@ -9,9 +9,9 @@ use translation::link::{LENGTH_WITHOUT_WARNING, Target};
 use web_sys::Event;
 
 use crate::shell::browser::{self, clipboard};
+use crate::shell::episodes::{Episodes, ask};
 use crate::shell::learn::learning::learning;
 use crate::shell::sharing::link_to;
-use crate::shell::what_if::episodes::{Episodes, ask};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, Flag, act, flag, item, list, text};
 

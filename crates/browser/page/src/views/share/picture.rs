@@ -11,11 +11,11 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::{CanvasRenderingContext2d, Event};
 
 use crate::shell::browser::{self, clipboard};
+use crate::shell::episodes::{Episodes, ask};
 use crate::shell::host::{model, send};
 use crate::shell::language::translated;
 use crate::shell::learn::learning::learning;
 use crate::shell::signals::signals;
-use crate::shell::what_if::episodes::{Episodes, ask};
 use crate::state::figure::Figure;
 use crate::state::figure::strip::{FRAMES_MAX, strip, turning_points};
 use crate::state::stage::log_table::Detail;

@@ -251,8 +251,7 @@ fn entries(screen: &Screen, node: &Node, row: &log_table::Row) -> Vec<Item> {
 /// Returns whether the open card points at one of these entries of a node.
 fn is_meant(id: NodeId, indexes: RangeInclusive<u64>) -> Flag {
     Box::new(move || {
-        asking::questions()
-            .meant
+        asking::meant()
             .read()
             .iter()
             .any(|(node, index)| *node == id && indexes.contains(&index.0))

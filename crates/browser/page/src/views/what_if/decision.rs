@@ -4,58 +4,47 @@ use leptos::prelude::*;
 use page_protocol::{DecisionReport, OfferedOutcome, Request};
 use web_sys::Event;
 
+use crate::model::searches::{Decision, SearchCommand, Searches};
 use crate::shell::browser;
 use crate::shell::host::send;
-use crate::shell::signals::signals;
-use crate::shell::what_if::decision::Decisions;
-use crate::state::inside::selection::SideTab;
 use crate::views::common::folding;
-use crate::views::common::widgets::{self, Flag, Text, act, clock, item, list};
+use crate::views::common::widgets::{self, Flag, Text, act, clock, item, list, with_searches};
 
 /// How far a person can look back, in seconds.
 const SECONDS: [u8; 4] = [2, 5, 10, 30];
-/// The time between two requests for the outcomes while the tab is open, in wall milliseconds.
-const REFRESH_MS: i32 = 700;
 
 /// The whole section.
 #[component]
 pub(crate) fn WhenDecided() -> impl IntoView {
-    let decisions = Decisions::default();
-    follow_outcomes(decisions);
     view! {
         <div class="decision" role="group" aria-labelledby="decision-title">
-            {form(decisions)}
-            {result(decisions)}
+            {form()}
+            {result()}
         </div>
     }
     .into_any()
 }
 
-/// Keeps the list of outcomes up to date while the tab is open.
-fn follow_outcomes(decisions: Decisions) {
-    let tab = signals().side_tab;
-    let is_due = RwSignal::new(true);
-    Effect::new(move || {
-        if tab.get() == SideTab::WhatIf && is_due.get() {
-            is_due.set(false);
-            decisions.refresh(move || {
-                browser::after(REFRESH_MS, move || is_due.set(true));
-            });
-        }
-    });
+fn with_decision<T>(look: impl FnOnce(&Decision) -> T) -> T {
+    with_searches(|searches| look(&searches.decision))
+}
+
+fn is_running() -> bool {
+    with_searches(Searches::finds_decision)
 }
 
 fn label_of(outcome: &OfferedOutcome) -> String {
     format!("{} · {}", clock(outcome.at), outcome.title)
 }
 
-fn form(decisions: Decisions) -> AnyView {
+fn form() -> AnyView {
     // Until a person chooses an outcome, the list follows the shown instant.
     let (picked, seconds) = (RwSignal::new(String::new()), RwSignal::new(SECONDS[0]));
     let chosen = move || {
-        let (offered, picked) = (decisions.offered.read(), picked.read());
-        let own = offered.all.iter().find(|it| label_of(it) == *picked);
-        own.or(offered.all.get(offered.latest)).cloned()
+        with_decision(|Decision { offered, .. }| {
+            let own = offered.all.iter().find(|it| label_of(it) == *picked.read());
+            own.or(offered.all.get(offered.latest)).cloned()
+        })
     };
     let options = list(Box::new(move || {
         let option = |outcome: &OfferedOutcome| {
@@ -66,7 +55,7 @@ fn form(decisions: Decisions) -> AnyView {
                 view! { <option value=value prop:selected=is_chosen>{label}</option> }
             })
         };
-        decisions.offered.read().all.iter().map(option).collect()
+        with_decision(|it| it.offered.all.iter().map(option).collect())
     }));
     let spans = SECONDS.map(|seconds| {
         view! { <option value=format!("{seconds}s")>{format!("look back {seconds} s")}</option> }
@@ -81,24 +70,17 @@ fn form(decisions: Decisions) -> AnyView {
         );
     });
     let start = act(move || {
-        if decisions.is_running.get_untracked() {
-            decisions.stop();
+        if untrack(is_running) {
+            send(SearchCommand::Cancel);
         } else if let Some(outcome) = untrack(chosen) {
-            decisions.begin(outcome, seconds.get_untracked());
+            send(SearchCommand::FindDecision(outcome, seconds.get_untracked()));
         }
     });
-    let has_none = move || decisions.offered.read().all.is_empty() && !decisions.is_running.get();
+    let has_none = || with_decision(|it| it.offered.all.is_empty()) && !is_running();
     let none = move || -> Flag { Box::new(has_none) };
     let some: Flag = Box::new(move || !has_none());
-    let button: Text = Box::new(move || {
-        if decisions.is_running.get() {
-            "Cancel"
-        } else {
-            "Find out"
-        }
-        .to_owned()
-    });
-    let refusal: Text = Box::new(move || decisions.refusal.get());
+    let button: Text = Box::new(move || if is_running() { "Cancel" } else { "Find out" }.to_owned());
+    let refusal: Text = Box::new(|| with_decision(|it| it.refusal.clone()));
     view! {
         <h3 id="decision-title">"When was it decided?"</h3>
         <p class="decision-note" hidden=some>"This run has no outcome to ask about yet: no election, no lost push and no violated guarantee."</p>
@@ -113,8 +95,8 @@ fn form(decisions: Decisions) -> AnyView {
 }
 
 /// Returns how many futures have run, and how fast.
-fn effort(decisions: Decisions) -> String {
-    let (tried, took_ms) = (decisions.report.read().tried, decisions.took_ms.get().max(1));
+fn effort(decision: &Decision) -> String {
+    let (tried, took_ms) = (decision.report.tried, decision.took_ms.max(1));
     let seconds = format!("{}.{}", took_ms / 1_000, took_ms % 1_000 / 100);
     format!(
         "{tried} futures tried in {seconds} s, {} a second",
@@ -127,11 +109,12 @@ fn mean_length(report: &DecisionReport) -> String {
     format!("{ms} ms long on average")
 }
 
-fn result(decisions: Decisions) -> AnyView {
-    let text = move |say: fn(&DecisionReport) -> String| -> Text { Box::new(move || decisions.report.with(say)) };
-    let flag = move |is: fn(Decisions) -> bool| -> Flag { Box::new(move || is(decisions)) };
-    let asked: Text = Box::new(move || decisions.asked.read().as_ref().map(label_of).unwrap_or_default());
-    let effort: Text = Box::new(move || effort(decisions));
+fn result() -> AnyView {
+    let text =
+        move |say: fn(&DecisionReport) -> String| -> Text { Box::new(move || with_decision(|it| say(&it.report))) };
+    let flag = move |is: fn(&Decision) -> bool| -> Flag { Box::new(move || with_decision(is)) };
+    let asked: Text = Box::new(|| with_decision(|it| it.asked.as_ref().map(label_of)).unwrap_or_default());
+    let effort: Text = Box::new(|| with_decision(effort));
     let events = list(Box::new(move || {
         let event = |(title, detail): (String, String)| {
             item(
@@ -139,38 +122,44 @@ fn result(decisions: Decisions) -> AnyView {
                 move || view! { <li><span>{title}</span><small>{detail}</small></li> },
             )
         };
-        decisions.report.get().events.into_iter().map(event).collect()
+        with_decision(|it| it.report.events.clone())
+            .into_iter()
+            .map(event)
+            .collect()
     }));
     let notes = list(Box::new(move || {
         let note = |note: String| item(note.clone(), move || view! { <p>{note}</p> });
-        decisions.report.get().notes.into_iter().map(note).collect()
+        with_decision(|it| it.report.notes.clone())
+            .into_iter()
+            .map(note)
+            .collect()
     }));
     let show = act(move || {
-        if let Some(rise) = decisions.report.with_untracked(|report| report.rise) {
+        if let Some(rise) = untrack(|| with_decision(|it| it.report.rise)) {
             send(Request::LookAt(Some(rise.to)));
             folding::reveal_timeline();
         }
     });
     let clear = act(move || {
-        decisions.clear();
+        send(SearchCommand::ClearDecision);
         // This button disappears.
         browser::focus("[data-do=decide]");
     });
     view! {
-        <p class="decision-note" hidden=flag(|it| it.asked.read().is_some() || it.offered.read().all.is_empty())>
+        <p class="decision-note" hidden=flag(|it| it.asked.is_some() || it.offered.all.is_empty())>
             "The page continues the run from many earlier instants with other random draws, and finds out how likely the outcome was."
         </p>
-        <div class="decision-result" hidden=flag(|it| it.asked.read().is_none())>
+        <div class="decision-result" hidden=flag(|it| it.asked.is_none())>
             <p class="future-note">{asked}</p>
             <progress aria-label="Futures tried" max=text(|it| it.planned.max(1).to_string()) value=text(|it| it.tried.to_string())
-                hidden=flag(|it| !it.is_running.get())></progress>
+                hidden=flag(|_| !is_running())></progress>
             <h4>{text(|it| it.headline.clone())}</h4>
             <ul>{events}</ul>
             {notes}
-            <p hidden=flag(|it| it.is_running.get() || it.report.read().is_finished)>"Cancelled before the curve was finished."</p>
-            <p class="future-note" data-effort="" hidden=flag(|it| it.report.read().tried == 0)><span>{effort}</span><span>{text(mean_length)}</span></p>
+            <p hidden=flag(|it| is_running() || it.report.is_finished)>"Cancelled before the curve was finished."</p>
+            <p class="future-note" data-effort="" hidden=flag(|it| it.report.tried == 0)><span>{effort}</span><span>{text(mean_length)}</span></p>
             <div class="future-acts">
-                <button class="future-main" data-do="show decision" hidden=flag(|it| it.report.read().rise.is_none()) on:click=show>"Show this instant"</button>
+                <button class="future-main" data-do="show decision" hidden=flag(|it| it.report.rise.is_none()) on:click=show>"Show this instant"</button>
                 <button data-do="remove curve" on:click=clear>"Remove the curve"</button>
             </div>
         </div>

@@ -5,13 +5,13 @@ use page_protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, Future
 use raft_core::Instant;
 use web_sys::{Event, KeyboardEvent};
 
+use crate::model::searches::{SearchCommand, Searches};
 use crate::shell::browser;
 use crate::shell::host::send;
 use crate::shell::signals::signals;
-use crate::shell::what_if::fault_search::Searches;
 use crate::state::rules::exhaustive::effort;
 use crate::state::what_if::fault_search::{self, AllStates, GOALS, Inquiry};
-use crate::views::common::widgets::{self, Text, act, clock, item, list, pressed};
+use crate::views::common::widgets::{self, Text, act, clock, item, list, pressed, with_searches};
 use crate::views::rules::exhaustive::possibility;
 
 const KINDS: [(FutureFault, &str, &str); 4] = [
@@ -24,27 +24,21 @@ const KINDS: [(FutureFault, &str, &str); 4] = [
 /// The whole section.
 #[component]
 pub(crate) fn AskTheFuture() -> impl IntoView {
-    let searches = Searches::default();
-    let shown = list(Box::new(move || {
-        let (all, shown) = (searches.all.read(), searches.shown.get());
-        let shown = all.iter().filter(|it| it.number == shown).cloned();
-        shown
-            .map(|it| {
-                let stage = (it.outcome.is_some(), it.is_impossible());
-                item(format!("{}/{stage:?}", it.number), move || result(searches, it))
-            })
-            .collect()
+    let shown = list(Box::new(|| {
+        let is_shown = |it: &&Inquiry| it.number == with_searches(|searches| searches.futures.shown);
+        let shown = with_searches(|searches| searches.futures.all.iter().find(is_shown).cloned());
+        Vec::from_iter(shown.map(|it| {
+            let stage = (it.outcome.is_some(), it.is_impossible());
+            item(format!("{}/{stage:?}", it.number), move || result(it))
+        }))
     }));
-    let earlier = list(Box::new(move || {
-        let all = searches.all.read();
-        all.iter()
-            .cloned()
-            .map(|it| item(it.number.to_string(), move || row(searches, &it)))
-            .collect()
+    let earlier = list(Box::new(|| {
+        let all = with_searches(|searches| searches.futures.all.clone());
+        Vec::from_iter(all.into_iter().map(|it| item(it.number.to_string(), move || row(&it))))
     }));
-    let is_new = move || searches.all.read().is_empty();
+    let is_new = || with_searches(|searches| searches.futures.all.is_empty());
     view! {
-        {form(searches)}
+        {form()}
         <p class="future-intro" hidden=move || !is_new()>
             "The search continues a copy of the cluster from the shown instant, thousands of times, each time with other faults. The cluster itself is not touched."
         </p>
@@ -64,7 +58,7 @@ fn name_of(goal: &str) -> Option<String> {
         .map(|(_, name)| name)
 }
 
-fn form(searches: Searches) -> AnyView {
+fn form() -> AnyView {
     let question = RwSignal::new(FutureQuestion {
         goal: GOALS[0].0.to_owned(),
         faults: 3,
@@ -75,7 +69,7 @@ fn form(searches: Searches) -> AnyView {
     let set_goal = move || {
         widgets::on(move |event: Event| {
             question.write().goal = event_target_value(&event);
-            searches.refusal.set(String::new());
+            send(SearchCommand::ForgetRefusal);
         })
     };
     let options = list(Box::new(move || {
@@ -98,19 +92,15 @@ fn form(searches: Searches) -> AnyView {
         });
         view! { <button type="button" title=title aria-pressed=move || pressed(question.read().kinds.contains(&kind)) on:click=toggle>{name}</button> }
     });
-    let is_running = move || searches.running.get().is_some();
+    let is_running = || with_searches(Searches::finds_future);
     // The form is never submitted, because the sandbox of a frame may forbid that.
     let search = move || {
         if untrack(is_running) {
-            return searches.cancel();
+            return send(SearchCommand::Cancel);
         }
         let question = question.get_untracked();
-        if question.goal.trim().is_empty() {
-            searches.refusal.set("Choose a goal, or write a sentence.".to_owned());
-        } else {
-            let name = untrack(|| name_of(&question.goal));
-            searches.ask(question, name);
-        }
+        let name = untrack(|| name_of(&question.goal));
+        send(SearchCommand::FindFuture(question, name));
     };
     let enter = widgets::on(move |event: KeyboardEvent| {
         if event.key() == "Enter" && !event.is_composing() {
@@ -135,7 +125,7 @@ fn form(searches: Searches) -> AnyView {
                 <div role="group" aria-label="Kinds of faults">{kinds.collect_view()}</div>
                 <button type="button" class="future-main" data-do="search future" on:click=act(search)>{move || if is_running() { "Cancel" } else { "Search" }}</button>
             </div>
-            <p id="future-refusal" class="refused" role="alert">{move || searches.refusal.get()}</p>
+            <p id="future-refusal" class="refused" role="alert">{|| with_searches(|searches| searches.futures.refusal.clone())}</p>
         </form>
     }
     .into_any()
@@ -171,15 +161,10 @@ fn limit(
 }
 
 /// Returns a text that follows the progress of a search.
-fn progress(searches: Searches, number: u32, text: fn(&Inquiry) -> String) -> Text {
+fn progress(number: u32, text: fn(&Inquiry) -> String) -> Text {
     Box::new(move || {
-        searches
-            .all
-            .read()
-            .iter()
-            .find(|it| it.number == number)
-            .map(text)
-            .unwrap_or_default()
+        let found = with_searches(|searches| searches.futures.all.iter().find(|it| it.number == number).map(text));
+        found.unwrap_or_default()
     })
 }
 
@@ -197,7 +182,7 @@ fn goal_of(inquiry: &Inquiry) -> AnyView {
     }
 }
 
-fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
+fn result(inquiry: Inquiry) -> AnyView {
     let (number, found) = (inquiry.number, inquiry.found());
     let open = found.map(|found| {
         let branch = found.branch.clone();
@@ -212,9 +197,8 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
         _ => None,
     };
     let again = again.map(|label| {
-        let inquiry = inquiry.clone();
         let again = act(move || {
-            searches.ask_again(inquiry.clone());
+            send(SearchCommand::FindAnotherFuture(number));
             // This button disappears.
             browser::focus("[data-do='search future']");
         });
@@ -232,9 +216,9 @@ fn result(searches: Searches, inquiry: Inquiry) -> AnyView {
         <div class="future-result">
             <h3>{inquiry.headline()}</h3>
             <p class="future-note"><span>{from}</span><span hidden=is_impossible>{within_faults(inquiry.question.faults)}</span><span hidden=is_impossible>{within_seconds(inquiry.question.seconds)}</span></p>
-            <p class="future-note">{progress(searches, number, Inquiry::effort)}</p>
-            <progress aria-label="Futures tried" max=FUTURES_MAX.to_string() value=progress(searches, number, |it| it.tried.to_string()) hidden=inquiry.outcome.is_some()></progress>
-            <p class="future-note" hidden={inquiry.outcome.is_some() || is_impossible}>{progress(searches, number, all_states_effort)}</p>
+            <p class="future-note">{progress(number, Inquiry::effort)}</p>
+            <progress aria-label="Futures tried" max=FUTURES_MAX.to_string() value=progress(number, |it| it.tried.to_string()) hidden=inquiry.outcome.is_some()></progress>
+            <p class="future-note" hidden={inquiry.outcome.is_some() || is_impossible}>{progress(number, all_states_effort)}</p>
             {inquiry.possibility().map(possibility)}
             {found.map(|found| story(found, goal_of(&inquiry)))}
             <p class=class>{inquiry.explanation().to_owned()}</p>
@@ -265,11 +249,11 @@ fn story(found: &FoundFuture, goal: AnyView) -> AnyView {
     .into_any()
 }
 
-fn row(searches: Searches, inquiry: &Inquiry) -> AnyView {
+fn row(inquiry: &Inquiry) -> AnyView {
     let number = inquiry.number;
     view! {
-        <button aria-current=move || pressed(searches.shown.get() == number) on:click=act(move || searches.shown.set(number))>
-            {goal_of(inquiry)}<small>{progress(searches, number, Inquiry::headline)}</small>
+        <button aria-current=move || pressed(with_searches(|searches| searches.futures.shown) == number) on:click=act(move || send(SearchCommand::ShowFuture(number)))>
+            {goal_of(inquiry)}<small>{progress(number, Inquiry::headline)}</small>
         </button>
     }
     .into_any()

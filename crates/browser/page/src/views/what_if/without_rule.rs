@@ -10,9 +10,9 @@ use trace::rules::title;
 use super::side_by_side;
 use crate::model::Command;
 use crate::shell::browser::{self, clipboard};
+use crate::shell::episodes::Episodes;
 use crate::shell::host::{notify, report, send};
 use crate::shell::learn::learning::learning;
-use crate::shell::what_if::episodes::Episodes;
 use crate::views::common::widgets::act;
 use crate::views::share::episode_link;
 

@@ -4,6 +4,7 @@ use ftqueue::{Label, Operation, Write};
 use node::protocol::{AdminRequest, WORKERS_MAX};
 use page::model::load::LoadCommand;
 use page::model::player::PlayerCommand;
+use page::model::searches::SearchCommand;
 use page::model::{Command, ScriptCall};
 use page_protocol::{ConfirmableAction, DARES, LIVE, LearnRequest, Request};
 use raft_core::{Change, Feature, Instant, NodeId, Standing};
@@ -12,6 +13,7 @@ use story::{Episode, Place, Suggestion, Tempo};
 use trace::UserAction;
 
 use super::progress::{Goal, State};
+use super::side_panels::find_future;
 use super::{Monkey, Seen};
 
 /// Some lessons: one that is read, one with a task for the live cluster, a situation and a challenge.
@@ -69,7 +71,14 @@ moves! {
     Load,
     /// Pushes to a calm cluster, and watches the clock.
     RoutinePush,
+    /// Presses *End*.
+    End,
+    /// Presses the browser's *back* or *forward*.
+    BackOrForward,
+    /// Asks *Why?*, and leaves the card open or visits a cause.
     Why,
+    /// Begins a search for a future, or cancels it.
+    Search,
     Note,
     RollBack,
     OpenLesson,
@@ -221,6 +230,19 @@ impl Monkey {
             }
             Move::BackToLive | Move::Watch => return None,
 
+            Move::End => {
+                self.page.send(PlayerCommand::ShowEnd);
+                of_shown_run
+            }
+            Move::BackOrForward => self.check_step_of_history().map(|()| None)?,
+            Move::Search => {
+                self.page.send(if self.page.model.searches().finds_future() {
+                    SearchCommand::Cancel
+                } else {
+                    find_future("no node leads for 100 ms")
+                });
+                self.progress.goal
+            }
             Move::RoutinePush => self.check_routine_push().map(|()| None)?,
             Move::Why => self.check_why().map(|()| None)?,
             Move::Note if self.page.model.shows_past() => {
@@ -409,6 +431,7 @@ impl Monkey {
         if self.page.model.load().is_running() {
             self.page.send(Command::Load(LoadCommand::StartOrStop));
         }
+        self.page.send(SearchCommand::Cancel);
         self.page.send(Command::CloseLesson);
         self.page.wait_for_recorder();
         self.page.send(PlayerCommand::ShowPresent);

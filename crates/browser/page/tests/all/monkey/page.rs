@@ -2,6 +2,10 @@
 //!
 //! This is a second shell. Like the first, it carries out effects and decides nothing.
 
+mod history;
+mod later_effects;
+mod searchers;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -9,16 +13,17 @@ use node::batch::Batch;
 use node::clock::Clock;
 use node::protocol::{Boot, FromNode, ToNode};
 use node::record::Durability;
-use page::model::{Browser, Command, Effect, Home, Input, LaterEffect, LaterInput, Model, Opening, Reply, Ticket};
+use page::model::{Browser, Command, Effect, Home, Input, LaterInput, Model, Opening, Reply, Ticket};
 use page::state::folds::Unfolded;
-use page::state::learn::progress;
 use page::state::queue::results::ResultLine;
 use page_protocol::{FromRecorder, Request, ToRecorder};
 use raft_core::{Instant, NodeId};
 use recorder::Recorder;
 use trace::ClientEvent;
 
-use super::site::{LESSONS, Site};
+use self::history::History;
+use self::searchers::SearchWorker;
+use super::site::Site;
 use super::worker::{Life, Posted, Worker};
 use crate::story::Dice;
 
@@ -48,6 +53,7 @@ enum Port {
     ToRecorder,
     FromRecorder,
     Files,
+    Searcher(usize),
 }
 
 enum Message {
@@ -81,6 +87,10 @@ pub(super) struct Page {
     /// The files that a person has saved.
     pub(super) downloads: Vec<(String, Vec<u8>)>,
     pub(super) browser: Browser,
+    pub(super) history: History,
+    pub(super) searchers: Vec<SearchWorker>,
+    /// The inputs that the present task of the browser still has.
+    of_this_task: VecDeque<Input>,
     /// The messages on their way, by the microsecond of their arrival.
     on_the_way: BTreeMap<(u64, u64), Message>,
     sent: u64,
@@ -136,6 +146,9 @@ impl Page {
             client_events: Vec::new(),
             downloads: Vec::new(),
             browser,
+            history: History::new(),
+            searchers: Vec::new(),
+            of_this_task: VecDeque::new(),
             on_the_way: BTreeMap::new(),
             sent: 0,
             last_arrivals: BTreeMap::new(),
@@ -160,6 +173,7 @@ impl Page {
             page.frame(50.0);
         }
         page.model.load_later_parts(|sentence| sentence.claim.to_string());
+        page.model.load_question_parts();
         page.send(Command::StartRecorder);
         page
     }
@@ -184,16 +198,27 @@ impl Page {
 
     /// Gives the model the inputs of one task of the browser.
     pub(super) fn run_task(&mut self, inputs: impl IntoIterator<Item = Input>) {
-        inputs.into_iter().for_each(|input| self.step(input));
-        while std::mem::take(&mut self.is_task_end_due) {
-            self.step(Input::TaskEnded);
+        self.of_this_task.extend(inputs);
+        let end = |page: &mut Page| std::mem::take(&mut page.is_task_end_due).then_some(Input::TaskEnded);
+        while let Some(input) = self.of_this_task.pop_front().or_else(|| end(self)) {
+            self.step(input);
         }
+    }
+
+    /// Presses the browser's button *back* or *forward*, if it leads anywhere.
+    pub(super) fn go_in_history(&mut self, by: isize) -> Option<()> {
+        let position = self.history.position.checked_add_signed(by)?;
+        let address = self.history.entries.get(position)?.clone();
+        self.history.position = position;
+        self.run_task([Input::Later(LaterInput::Navigated(address))]);
+        Some(())
     }
 
     /// Lets so many wall milliseconds pass, and draws a frame.
     pub(super) fn frame(&mut self, after_ms: f64) {
         self.pass(after_ms);
         self.run_recorder();
+        self.run_searchers();
         if std::mem::take(&mut self.is_player_frame_due) {
             self.run_task([Input::Later(LaterInput::PlayerFrame)]);
         }
@@ -267,7 +292,7 @@ impl Page {
         let longest_ms = match port {
             Port::Peers(..) => 0,
             Port::ToWorker(_) | Port::FromWorker(_) | Port::Tape(_) => self.delays.nodes_ms,
-            Port::ToRecorder | Port::FromRecorder | Port::Files => self.delays.recorder_ms,
+            Port::ToRecorder | Port::FromRecorder | Port::Files | Port::Searcher(_) => self.delays.recorder_ms,
         };
         let due_us = (self.wall_ms * 1e3) as u64 + 50 + self.dice.below(longest_ms * 1_000 + 1);
         let last_us = self.last_arrivals.entry(port).or_default();
@@ -380,6 +405,22 @@ impl Page {
         }
     }
 
+    fn run_searchers(&mut self) {
+        for position in 0..self.searchers.len() {
+            let worker = &mut self.searchers[position];
+            if let (search, report @ Some(_)) = (worker.search, worker.work()) {
+                self.answer(
+                    Port::Searcher(position),
+                    LaterInput::Searched {
+                        search,
+                        position,
+                        report,
+                    },
+                );
+            }
+        }
+    }
+
     fn answer(&mut self, port: Port, input: LaterInput) {
         self.post(port, Message::ToPage(Input::Later(input)));
     }
@@ -450,51 +491,8 @@ impl Page {
             }
             Effect::ReportEndOfTask => self.is_task_end_due = true,
             Effect::Later(effect) => self.carry_out_later(effect),
-            Effect::LookForLogs { .. } | Effect::ExplainLackOfRoom => unreachable!("this browser has files and room"),
+            Effect::LookForLogs { .. } => unreachable!("this browser has files"),
             Effect::CheckForNewBuild | Effect::Announce(_) | Effect::AnnounceCommit(_) => {}
-        }
-    }
-
-    fn carry_out_later(&mut self, effect: LaterEffect) {
-        match effect {
-            LaterEffect::StartRecorder => {
-                let (build, wall_ms) = (BUILD.to_owned(), self.wall_ms);
-                let ready = FromRecorder::Ready { build, wall_ms };
-                self.answer(Port::FromRecorder, LaterInput::Recorder(vec![ready]));
-            }
-            LaterEffect::BeginRecording { clock, .. } => self.begin_recording(Clock::new(clock)),
-            LaterEffect::Reply(ticket, reply) => self.replies.get_mut(&ticket).unwrap().push(reply),
-            LaterEffect::ListResults { lines, .. } => self.lines = lines,
-            LaterEffect::RequestPlayerFrame => self.is_player_frame_due = true,
-            LaterEffect::Wipe { directory, id } => {
-                self.site.logs.insert((directory, id), Default::default());
-                self.answer(Port::Files, LaterInput::Wiped(id, Ok(())));
-            }
-            LaterEffect::FindEpoch => self.answer(Port::Files, LaterInput::FoundEpoch(Ok(self.site.epochs.present))),
-            LaterEffect::StoreSettings(settings) => self.site.settings = *settings,
-            LaterEffect::StoreTempo(tempo) => self.site.tempo = tempo,
-            LaterEffect::StoreProgress { name, before, now } => {
-                let stored = self.site.bookmark(&name);
-                let merged = progress::merged(&before.unwrap_or(stored.clone()), &now, stored);
-                self.site.bookmarks.insert(name, merged);
-            }
-            LaterEffect::FetchLessons => {
-                self.asked_wall_ms = self.wall_ms;
-                let files = LESSONS
-                    .iter()
-                    .map(|file| (file.clone(), self.site.bookmark(&file.name)));
-                self.answer(Port::Files, LaterInput::Lessons(Some(files.collect())));
-            }
-            LaterEffect::EndRecorder | LaterEffect::DeleteCluster(_) | LaterEffect::OpenCluster { .. } => {
-                unreachable!("no test asks for {effect:?}")
-            }
-            LaterEffect::ShowControls
-            | LaterEffect::KeepSiteData
-            | LaterEffect::ShowCard(..)
-            | LaterEffect::ToEditor(_)
-            | LaterEffect::SaveFile(_)
-            | LaterEffect::CopyLinkToRun(_)
-            | LaterEffect::RemoveLink => {}
         }
     }
 

@@ -1,12 +1,15 @@
 //! What the page promises about settings, stories, dares and reloads.
 
+use std::sync::Arc;
+
 use node::{Epoch, codec};
 use page::model::player::PlayerCommand;
-use page::model::{Command, LinkKind, Model};
+use page::model::why::WhyCommand;
+use page::model::{Command, LinkKind, Model, Topic};
 use page::state::settings::Settings;
-use page_protocol::{ExportKind, LIVE, Question, Request, ToRecorder};
+use page_protocol::{ExportKind, LIVE, Request, ToRecorder};
 use raft_core::{Features, Instant};
-use story::cards::{CardRequest, WhyCard};
+use story::cards::WhyCard;
 use story::journal::{Author, just_before};
 use story::requests::{EpisodeRequest, Link, Passage};
 use story::{Episode, Place, Tempo, headline};
@@ -254,17 +257,77 @@ impl Monkey {
         let sentence = self.page.model.shown_story().sentence(place)?.clone();
         self.page.send(PlayerCommand::GoTo(place, at));
         self.page.wait_for_recorder();
-        let request = CardRequest::Why {
-            question: None,
-            sentence: Some(sentence.clone()),
-        };
-        let answer = self.page.ask(Question::Card(codec::encode(&request)));
-        let answer = answer.unwrap_or_else(|why| panic!("{sentence:?}: {why}"));
-        let card: WhyCard = codec::decode(&answer).unwrap();
-        if let Err(why) = check_answer(&sentence, &card) {
+        if self.page.model.shown_sentence().as_ref() != Some(&sentence) {
+            return None;
+        }
+        self.page.send(WhyCommand::AskAboutSentence);
+        self.page
+            .wait_until("the answer", |page| !page.model.why().unwrap().is_waiting);
+        let answer = Arc::clone(&self.page.model.why().unwrap().answer);
+        assert_eq!(answer.sentence.as_ref(), Some(&sentence));
+        assert!(
+            answer.refusal.is_empty() || answer.refusal.starts_with("No node has decided"),
+            "{answer:?}"
+        );
+        let (rules, explanation) = (answer.rules.clone(), answer.explanation.clone());
+        if let Err(why) = check_answer(&sentence, &WhyCard { rules, explanation }) {
             panic!("{why}");
         }
         self.seen.insert(Seen::Answer);
+        let causes = answer.explanation.as_ref().map_or(0, |it| it.causes.len());
+        let position = self.dice().below(2 * causes as u64 + 1) as usize;
+        if position < causes {
+            self.check_return_from_cause(position);
+        }
+        Some(())
+    }
+
+    /// The visit of a cause keeps the answer, and closing it leads back to the instant of the question.
+    fn check_return_from_cause(&mut self, position: usize) {
+        let place = |page: &Page| (page.model.shown_run(), page.model.shown_at());
+        let (before, answer) = (place(&self.page), Arc::clone(&self.page.model.why().unwrap().answer));
+        self.page.send(WhyCommand::Visit(position));
+        self.page.wait_for_recorder();
+        let why = self.page.model.why().unwrap();
+        assert_eq!(
+            (why.visited, why.is_waiting, &why.answer),
+            (Some(position), false, &answer)
+        );
+        self.page.send(Command::CloseWhy { returns: true });
+        self.page
+            .wait_until("the instant of the question", |page| place(page) == before);
+        assert!(self.page.model.lit_message().is_none());
+        self.seen.insert(Seen::ReturnFromCause);
+    }
+
+    /// The address names the open lesson, so that a reload keeps it.
+    pub(super) fn check_address(&self) {
+        let model = &self.page.model;
+        if self.is_answered() && !model.awaits_lesson() && !model.shows_gallery() {
+            let topic = model.name_in_gallery().cloned().map_or(Topic::Runs, Topic::Named);
+            assert_eq!(self.page.history.current().topic(), topic, "{}", self.describe());
+        }
+    }
+
+    /// *Back* and *forward* show the lesson or the run of their step, and make no step themselves.
+    pub(super) fn check_step_of_history(&mut self) -> Option<()> {
+        let by = self.dice().pick(&[-2, -1, -1, 1])?;
+        self.page.go_in_history(by)?;
+        let before = self.page.history.clone();
+        self.page.wait_for_recorder();
+        self.page.wait(2_000.0);
+        let (model, after, address) = (&self.page.model, &self.page.history, before.current());
+        assert_eq!(
+            (after.position, after.entries.len()),
+            (before.position, before.entries.len()),
+            "{before:?} {after:?}"
+        );
+        assert_eq!(after.current().topic(), address.topic());
+        let run = address.step.unwrap_or_default().run();
+        if address.topic() == Topic::Runs && model.panel().runs.iter().any(|known| known.id == run) {
+            assert_eq!((model.shown_run(), model.shows_lesson()), (run, false), "{before:?}");
+        }
+        self.seen.insert(Seen::StepOfHistory);
         Some(())
     }
 

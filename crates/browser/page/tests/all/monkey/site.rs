@@ -75,6 +75,7 @@ pub(super) struct Site {
     pub(super) settings: Settings,
     pub(super) tempo: Tempo,
     pub(super) bookmarks: BTreeMap<String, Bookmark>,
+    pub(super) draft: Option<String>,
 }
 
 impl Site {
@@ -90,6 +91,7 @@ impl Site {
             },
             tempo: Tempo::Reading,
             bookmarks: BTreeMap::new(),
+            draft: None,
         }
     }
 

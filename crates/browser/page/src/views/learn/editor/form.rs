@@ -1,14 +1,14 @@
 //! The fields of one step. They are filled when the form opens; and when another tab changes the step.
 
 use leptos::prelude::*;
-use page_protocol::{AnswerKind, Area, DraftStep, Sentence, TeachRequest, Truth};
+use page_protocol::{AnswerKind, Area, DraftStep, Sentence, Truth};
 use raft_core::NodeId;
 use web_sys::Event;
 
+use super::with_editor;
+use crate::model::editor::EditorCommand;
+use crate::shell::host::{model, send};
 use crate::shell::learn::own_lessons;
-use crate::shell::learn::teaching::editor;
-use crate::shell::signals::signals;
-use crate::state::inside::selection::Selection;
 use crate::state::learn::step_form::StepForm;
 use crate::views::common::widgets::{self, Flag, Text, act, clock, flag, item, list, pressed};
 
@@ -49,16 +49,10 @@ pub(super) fn form() -> impl IntoView {
             .as_ref()
             .is_some_and(|moment| (moment.at, moment.hash) == anchor)
     });
-    let save = act(|| match current().added_to(editor().draft.get_untracked()) {
-        Ok(draft) => own_lessons::teach(TeachRequest::Check(draft)),
-        Err(why) => editor().refusal.set(why.to_owned()),
-    });
-    let show = act(|| {
-        let (form, draft) = (current(), editor().draft.get_untracked());
-        let position = form.position.unwrap_or(draft.steps.len());
-        editor().awaited.set(None);
-        own_lessons::teach(TeachRequest::Show(form.placed_in(draft), position as u32));
-    });
+    let (save, show) = (
+        act(|| send(EditorCommand::SaveForm)),
+        act(|| send(EditorCommand::ShowForm)),
+    );
     let conditions = sentences(&findings.sentences, &GROUPS[..2], &step.condition);
     view! {
         <div class="lesson-body">
@@ -77,7 +71,7 @@ pub(super) fn form() -> impl IntoView {
             {question()}
         </div>
         <div class="lesson-foot">
-            <button data-do="step-cancel" on:click=act(|| editor().close_form())>"Cancel"</button>
+            <button data-do="step-cancel" on:click=act(|| send(EditorCommand::CloseForm))>"Cancel"</button>
             <button data-do="step-save" class="on" on:click=save>"Save step"</button>
         </div>
     }
@@ -157,13 +151,7 @@ fn lit_node(id: NodeId) -> impl IntoView {
 }
 
 fn lit_entry() -> impl IntoView {
-    let toggle = act(
-        || match (current().step.lights.entry, signals().selected.get_untracked()) {
-            (Some(_), _) => change(|step| step.lights.entry = None),
-            (None, Selection::Entry(id, index)) => change(|step| step.lights.entry = Some((id, index))),
-            _ => editor().refusal.set("Click an entry in the logs first.".to_owned()),
-        },
-    );
+    let toggle = act(|| send(EditorCommand::LightEntry));
     let label = step_text(|step| {
         step.lights
             .entry
@@ -214,14 +202,11 @@ fn script_option(value: &str, label: String, chosen: &str) -> AnyView {
 }
 
 fn current() -> StepForm {
-    editor().form.get_untracked().unwrap_or_default()
+    model().editor().form.clone().unwrap_or_default()
 }
 
 fn with_step<T: Default>(look: impl Fn(&DraftStep) -> T) -> T {
-    editor()
-        .form
-        .with(|form| form.as_ref().map(|form| look(&form.step)))
-        .unwrap_or_default()
+    with_editor(|it| it.form.as_ref().map(|form| look(&form.step))).unwrap_or_default()
 }
 
 fn step_text(look: impl Fn(&DraftStep) -> String + Send + 'static) -> Text {
@@ -233,10 +218,9 @@ fn step_flag(look: impl Fn(&DraftStep) -> bool + Send + 'static) -> Flag {
 }
 
 fn change(apply: impl FnOnce(&mut DraftStep)) {
-    if let Some(form) = editor().form.write().as_mut() {
-        apply(&mut form.step);
-    }
-    editor().store();
+    let mut step = current().step;
+    apply(&mut step);
+    send(EditorCommand::FillForm(Box::new(step)));
 }
 
 fn typed(apply: impl Fn(&mut DraftStep, String) + 'static) -> Handler {

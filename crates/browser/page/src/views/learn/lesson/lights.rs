@@ -59,7 +59,7 @@ fn lead_to(before: Option<&LessonView>, view: &LessonView) {
     if same_step.is_none() {
         // A card would cover the new text.
         send(Command::ShowTab(SideTab::Story));
-        asking::questions().close_here();
+        asking::close_why_here();
     }
     // The button that the learner has pressed is gone. A task leaves the focus where the learner works.
     let takes_focus = same_step.is_none_or(|before| before.question != view.question);

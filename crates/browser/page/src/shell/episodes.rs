@@ -1,6 +1,5 @@
 //! The episodes of the shown run in either layout, and the requests about them to the recorder.
 
-use js_sys::Uint8Array;
 use node::codec;
 use page_protocol::{LIVE, Question, RunId};
 use raft_core::Instant;
@@ -8,11 +7,9 @@ use serde::de::DeserializeOwned;
 use story::lanes::Lanes;
 use story::requests::{EpisodeRequest, Passage};
 use story::{Episode, ToldRun};
-use wasm_bindgen_futures::JsFuture;
 
-use crate::shell::browser;
 use crate::shell::host::model;
-use crate::shell::replies::ask_about_shown;
+use crate::shell::replies;
 
 /// The episodes of a run, as they were when a person asked.
 #[derive(Clone, Default)]
@@ -60,7 +57,5 @@ impl Episodes {
 
 /// Returns the recorder's answer to a request, or why it has none.
 pub(crate) async fn ask<T: DeserializeOwned>(request: &EpisodeRequest) -> Result<T, String> {
-    let answer = JsFuture::from(ask_about_shown(Question::Episode(codec::encode(request)))).await;
-    let bytes = Uint8Array::new(&answer.map_err(|why| browser::error_text(&why))?).to_vec();
-    codec::decode(&bytes).map_err(|why| why.to_string())
+    replies::fetch(Question::Episode(codec::encode(request))).await
 }

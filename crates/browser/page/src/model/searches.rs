@@ -1,0 +1,207 @@
+//! The searches that run on extra Workers: for a future, for the instant of a decision, and for a run that breaks without a rule.
+//!
+//! At most one runs, so two never compete for the processors. Its Workers end with it, because WebAssembly never gives back its memory.
+
+mod broken_runs;
+mod decision;
+mod futures;
+
+use std::sync::Arc;
+
+use node::codec;
+use page_protocol::{ExhaustiveJob, ExhaustiveReport, FutureQuestion, OfferedOutcome};
+use raft_core::Rule;
+
+pub use self::broken_runs::BrokenRuns;
+pub use self::decision::Decision;
+pub use self::futures::Futures;
+use super::Model;
+use super::effect::{LaterEffect, Searcher, Ticket};
+use crate::state::what_if::fault_search;
+
+const NO_WORKER: &str = "A Worker of the search did not start, or has stopped. Check the connection and search again.";
+
+/// What a person can ask of the searches.
+#[derive(Clone, Debug)]
+pub enum SearchCommand {
+    /// Searches a future of the shown instant. The goal has this name, unless it is the person's own sentence.
+    FindFuture(FutureQuestion, Option<String>),
+    /// Tries other futures for the question with this number, from the same instant.
+    FindAnotherFuture(u32),
+    /// Shows the result of the question with this number.
+    ShowFuture(u32),
+    /// Hides why the last such question was refused.
+    ForgetRefusal,
+    /// Examines so many seconds before an outcome.
+    FindDecision(OfferedOutcome, u8),
+    /// Removes the answer to that, and its curve.
+    ClearDecision,
+    /// Opens a run that breaks without a rule, after a search unless one is known. The ticket is done when it opens.
+    ShowBrokenRun(Ticket, Rule),
+    /// Ends that search, and hides why it has failed.
+    CancelBrokenRun,
+    /// Ends the running search. Its result stays as far as it has come.
+    Cancel,
+}
+
+/// The searches of this visit.
+#[derive(Default)]
+pub struct Searches {
+    /// Those for a future.
+    pub futures: Futures,
+    /// *When was it decided?*
+    pub decision: Decision,
+    /// Those for a run without a rule.
+    pub broken_runs: BrokenRuns,
+    running: Option<Running>,
+}
+
+/// The search that has the Workers, or waits for the recorder before it starts them.
+struct Running {
+    /// Tells its reports and answers from those of earlier searches.
+    number: u32,
+    kind: Kind,
+    began_wall_ms: f64,
+    /// Its Workers, by their positions.
+    workers: Vec<Searcher>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Kind {
+    Future,
+    Decision,
+    BrokenRun(Ticket, Rule),
+}
+
+impl Searches {
+    /// Reports whether a search for a future runs.
+    pub fn finds_future(&self) -> bool {
+        self.kind() == Some(Kind::Future)
+    }
+
+    /// Reports whether the search for a decision runs.
+    pub fn finds_decision(&self) -> bool {
+        self.kind() == Some(Kind::Decision)
+    }
+
+    /// Returns the rule for which a broken run is searched.
+    pub fn missing_rule(&self) -> Option<Rule> {
+        match self.kind()? {
+            Kind::BrokenRun(_, rule) => Some(rule),
+            Kind::Future | Kind::Decision => None,
+        }
+    }
+
+    fn kind(&self) -> Option<Kind> {
+        Some(self.running.as_ref()?.kind)
+    }
+
+    fn runs(&self, number: u32) -> bool {
+        self.running.as_ref().is_some_and(|running| running.number == number)
+    }
+}
+
+impl Model {
+    /// Returns the searches.
+    pub fn searches(&self) -> &Searches {
+        &self.searches
+    }
+
+    /// Returns the searches for a change.
+    fn change_searches(&mut self) -> &mut Searches {
+        self.output.changes.searches = true;
+        &mut self.searches
+    }
+
+    pub(super) fn command_search(&mut self, command: SearchCommand) {
+        match command {
+            SearchCommand::FindFuture(question, name) => self.find_future(question, name),
+            SearchCommand::FindAnotherFuture(number) => self.find_another_future(number),
+            SearchCommand::ShowFuture(number) => self.change_searches().futures.shown = number,
+            SearchCommand::ForgetRefusal => self.change_searches().futures.refusal.clear(),
+            SearchCommand::FindDecision(outcome, seconds) => self.find_decision(outcome, seconds),
+            SearchCommand::ClearDecision => self.clear_decision(),
+            SearchCommand::ShowBrokenRun(ticket, rule) => self.show_broken_run(ticket, rule),
+            SearchCommand::CancelBrokenRun => self.cancel_broken_run(),
+            SearchCommand::Cancel => self.cancel_search(),
+        }
+    }
+
+    /// Handles the report of a Worker; `None` means that the Worker has failed.
+    pub(super) fn receive_search_report(&mut self, number: u32, position: usize, report: Option<Vec<u8>>) {
+        let Some(running) = self.searches.running.as_ref().filter(|it| it.number == number) else {
+            return;
+        };
+        match running.kind {
+            Kind::Future if running.workers[position] == Searcher::AllStates => {
+                self.receive_all_states(exhaustive_report(report));
+            }
+            Kind::Future => self.receive_futures(report.and_then(|bytes| codec::decode(&bytes).ok())),
+            Kind::Decision if report.is_some() => self.hand_in_batch(number, position, report),
+            Kind::Decision => self.refuse_decision(NO_WORKER.to_owned()),
+            Kind::BrokenRun(ticket, rule) => self.receive_broken_run(ticket, rule, exhaustive_report(report)),
+        }
+    }
+
+    /// Begins a search in place of the running one, and returns its number.
+    fn begin_search(&mut self, kind: Kind) -> u32 {
+        self.cancel_search();
+        let (number, began_wall_ms) = (self.next_question_number(), self.wall_ms);
+        self.change_searches().running = Some(Running {
+            number,
+            kind,
+            began_wall_ms,
+            workers: Vec::new(),
+        });
+        number
+    }
+
+    fn cancel_search(&mut self) {
+        match self.searches.kind() {
+            Some(Kind::Future) => self.searches.futures.cancel(),
+            Some(Kind::BrokenRun(ticket, _)) => self.refuse(ticket, String::new()),
+            Some(Kind::Decision) | None => {}
+        }
+        self.end_search();
+    }
+
+    fn end_search(&mut self) {
+        if self.change_searches().running.take().is_some() {
+            self.later_effect(LaterEffect::EndSearchers);
+        }
+    }
+
+    /// Returns the wall time since the running search has begun, in milliseconds.
+    fn search_took_ms(&self) -> u32 {
+        let running = self.searches.running.as_ref();
+        running.map_or(0, |running| (self.wall_ms - running.began_wall_ms) as u32)
+    }
+
+    /// Returns how many Workers share a search.
+    fn searcher_count(&self) -> u32 {
+        fault_search::workers(self.browser.processors)
+    }
+
+    /// Starts a Worker for the running search, and returns its position.
+    fn start_searcher(&mut self, searcher: Searcher) -> usize {
+        let running = self.searches.running.as_mut().expect("a search runs");
+        let (search, position) = (running.number, running.workers.len());
+        running.workers.push(searcher);
+        self.later_effect(LaterEffect::StartSearcher { search, searcher });
+        position
+    }
+
+    fn give_job(&mut self, position: usize, state: Arc<[u8]>, job: Vec<u8>) {
+        self.later_effect(LaterEffect::ToSearcher { position, state, job });
+    }
+
+    fn search_all_states(&mut self, job: &ExhaustiveJob, state: Arc<[u8]>) {
+        let position = self.start_searcher(Searcher::AllStates);
+        self.give_job(position, state, codec::encode(job));
+    }
+}
+
+fn exhaustive_report(report: Option<Vec<u8>>) -> ExhaustiveReport {
+    let report = report.and_then(|bytes| codec::decode(&bytes).ok());
+    report.unwrap_or_else(|| ExhaustiveReport::Failed(NO_WORKER.to_owned()))
+}

@@ -1,0 +1,79 @@
+//! Carries out the effects of the model's later parts.
+
+use node::clock::Clock;
+use page::model::{Input, LaterEffect, LaterInput, Room};
+use page::state::learn::progress;
+use page_protocol::FromRecorder;
+
+use super::searchers::SearchWorker;
+use super::{BUILD, Page, Port};
+use crate::monkey::site::LESSONS;
+
+impl Page {
+    pub(super) fn carry_out_later(&mut self, effect: LaterEffect) {
+        match effect {
+            LaterEffect::StartRecorder => {
+                let (build, wall_ms) = (BUILD.to_owned(), self.wall_ms);
+                let ready = FromRecorder::Ready { build, wall_ms };
+                self.answer(Port::FromRecorder, LaterInput::Recorder(vec![ready]));
+            }
+            LaterEffect::BeginRecording { clock, .. } => self.begin_recording(Clock::new(clock)),
+            LaterEffect::Reply(ticket, reply) => self.replies.get_mut(&ticket).unwrap().push(reply),
+            LaterEffect::ListResults { lines, .. } => self.lines = lines,
+            LaterEffect::RequestPlayerFrame => self.is_player_frame_due = true,
+            LaterEffect::Wipe { directory, id } => {
+                self.site.logs.insert((directory, id), Default::default());
+                self.answer(Port::Files, LaterInput::Wiped(id, Ok(())));
+            }
+            LaterEffect::FindEpoch => self.answer(Port::Files, LaterInput::FoundEpoch(Ok(self.site.epochs.present))),
+            LaterEffect::StoreSettings(settings) => self.site.settings = *settings,
+            LaterEffect::StoreTempo(tempo) => self.site.tempo = tempo,
+            LaterEffect::StoreProgress { name, before, now } => {
+                let stored = self.site.bookmark(&name);
+                let merged = progress::merged(&before.unwrap_or(stored.clone()), &now, stored);
+                self.site.bookmarks.insert(name, merged);
+            }
+            LaterEffect::FetchLessons => {
+                self.asked_wall_ms = self.wall_ms;
+                let files = LESSONS
+                    .iter()
+                    .map(|file| (file.clone(), self.site.bookmark(&file.name)));
+                self.answer(Port::Files, LaterInput::Lessons(Some(files.collect())));
+            }
+            LaterEffect::StoreDraft(text) => self.site.draft = Some(text),
+            LaterEffect::ReadAddress => {
+                let address = self.history.current().clone();
+                self.of_this_task.push_back(Input::Later(LaterInput::Address(address)));
+            }
+            LaterEffect::AddStep { step, keeps_fragment } => self.history.add_step(step, keeps_fragment),
+            LaterEffect::ReplaceStep(step) => self.history.replace_step(step),
+            LaterEffect::NameTopic(topic) => self.history.name_topic(topic),
+            LaterEffect::LookForFiles { directory, mut nodes } => {
+                nodes.retain(|(id, _)| !self.site.logs.contains_key(&(directory.clone(), *id)));
+                self.answer(Port::Files, LaterInput::MissingFiles { directory, nodes });
+            }
+            LaterEffect::MeasureRoom => self.answer(Port::Files, LaterInput::Room(Room::default())),
+            LaterEffect::StartSearcher { search, searcher } => self.searchers.push(SearchWorker::new(search, searcher)),
+            LaterEffect::ToSearcher { position, state, job } => self.searchers[position].jobs.push_back((state, job)),
+            LaterEffect::EndSearchers => self.searchers.clear(),
+            LaterEffect::EndRecorder
+            | LaterEffect::DeleteCluster(_)
+            | LaterEffect::OpenCluster { .. }
+            | LaterEffect::OpenAtBookmark(_)
+            | LaterEffect::OpenRunOfAddress => {
+                unreachable!("no test asks for {effect:?}")
+            }
+            LaterEffect::ShowControls
+            | LaterEffect::KeepSiteData
+            | LaterEffect::ShowCard(..)
+            | LaterEffect::CopyLinkToLesson(..)
+            | LaterEffect::StoreEditorOpen(_)
+            | LaterEffect::FocusEditor(_)
+            | LaterEffect::StoreLogs(_)
+            | LaterEffect::RemoveLinkToLogs(_)
+            | LaterEffect::SaveFile(_)
+            | LaterEffect::CopyLinkToRun(_)
+            | LaterEffect::RemoveLink => {}
+        }
+    }
+}

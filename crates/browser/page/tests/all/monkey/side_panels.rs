@@ -1,0 +1,182 @@
+//! Single visits to the parts beside the stage: the searches, *Set up logs*, the lesson editor, and the notice about storage.
+
+use node::batch::Batch;
+use node::protocol::FromNode;
+use page::model::editor::EditorCommand;
+use page::model::given_logs::LogsCommand;
+use page::model::player::PlayerCommand;
+use page::model::searches::SearchCommand;
+use page::model::{Command, Input, LaterInput, Reply};
+use page::state::given_logs::LogEdit;
+use page::state::inside::selection::SideTab;
+use page_protocol::{FutureFault, FutureOutcome, FutureQuestion, LIVE};
+use raft_core::{NodeId, Rule};
+use story::Tempo;
+
+use super::page::Page;
+
+pub(super) fn find_future(goal: &str) -> SearchCommand {
+    let question = FutureQuestion {
+        goal: goal.to_owned(),
+        faults: 2,
+        seconds: 1,
+        kinds: vec![FutureFault::Crash, FutureFault::Cut],
+    };
+    SearchCommand::FindFuture(question, None)
+}
+
+fn after_an_election(seed: u64) -> Page {
+    let mut page = Page::calm(seed, 3);
+    page.send(Command::SetTempo(Tempo::Full));
+    page.send(Command::CrashOrStart(page.model.live().leader().unwrap().id));
+    page.wait(1_500.0);
+    page.send(Command::StartAll);
+    page.wait(500.0);
+    page
+}
+
+#[test]
+fn each_search_ends_the_one_before_and_leaves_no_worker_and_no_ticket_open() {
+    for seed in 0..sweep::size(3, 40) {
+        let mut page = after_an_election(seed);
+        page.delays.recorder_ms = 100;
+        page.send(Command::ShowTab(SideTab::WhatIf));
+        page.wait_until("an outcome", |page| {
+            !page.model.searches().decision.offered.all.is_empty()
+        });
+        let outcome = page.model.searches().decision.offered.all[0].clone();
+        for _ in 0..12 {
+            let command = match page.dice.below(7) {
+                0 => find_future("a term had two leaders"),
+                1 => find_future("no such goal"),
+                2 => SearchCommand::FindAnotherFuture(page.model.searches().futures.shown),
+                3 => SearchCommand::FindDecision(outcome.clone(), 1),
+                4 => SearchCommand::ClearDecision,
+                5 => SearchCommand::CancelBrokenRun,
+                _ => {
+                    let ticket = page.ticket();
+                    page.send(SearchCommand::ShowBrokenRun(ticket, Rule::VoteOnce));
+                    find_future("no node leads for 100 ms")
+                }
+            };
+            page.send(command);
+            let ms = page.dice.below(300);
+            page.wait(ms as f64);
+            let searches = page.model.searches();
+            let unfinished = searches.futures.all.iter().filter(|it| it.outcome.is_none());
+            assert!(
+                unfinished.count() <= usize::from(searches.finds_future()),
+                "seed {seed}"
+            );
+            assert!(page.searchers.is_empty() || searches.finds_future() || searches.finds_decision());
+        }
+        page.send(find_future("no node leads for 100 ms"));
+        page.wait_until("the end of the search", |page| !page.model.searches().finds_future());
+        let outcome = &page.model.searches().futures.all[0].outcome;
+        assert!(
+            matches!(outcome, Some(FutureOutcome::Found(_))),
+            "seed {seed}: {outcome:?}"
+        );
+        assert!(page.searchers.is_empty());
+        assert!(page.replies.values().all(|all| matches!(all[..], [Reply::Refused(_)])));
+    }
+}
+
+#[test]
+fn a_broken_run_is_searched_once_and_listed_once() {
+    let mut page = Page::calm(0, 3);
+    for is_searched in [true, false] {
+        let ticket = page.ticket();
+        page.send(SearchCommand::ShowBrokenRun(ticket, Rule::VoteOnce));
+        assert_eq!(page.searchers.len(), usize::from(is_searched));
+        page.wait_until("the run", |page| page.model.shown_run() != LIVE);
+        assert!(matches!(page.replies[&ticket][..], [Reply::Done(None)]));
+        assert_eq!((page.model.panel().runs.len(), page.searchers.len()), (2, 0));
+        page.send(PlayerCommand::ShowPresent);
+        page.wait_until("the present", |page| !page.model.shows_past());
+    }
+}
+
+#[test]
+fn quick_clicks_on_given_logs_build_on_each_other_and_can_be_undone() {
+    let mut page = Page::calm(0, 1);
+    page.delays.recorder_ms = 100;
+    let lengths = |page: &Page| {
+        let nodes = &page.model.logs_setup().report.as_ref().unwrap().given.nodes;
+        Vec::from_iter(nodes.iter().map(|node| node.log.len()))
+    };
+    page.send(LogsCommand::Begin("S1: 1\nS2: 1\nS3: 1".to_owned()));
+    page.wait(500.0);
+    for _ in 0..3 {
+        page.send(LogsCommand::Edit(LogEdit::Append(0)));
+        page.frame(60.0);
+    }
+    page.wait(500.0);
+    assert_eq!(lengths(&page), [4, 1, 1]);
+    page.send(LogsCommand::Replace("S1: one".to_owned()));
+    page.wait(500.0);
+    assert_ne!(page.model.logs_setup().refusal, "");
+    assert_eq!(lengths(&page), [4, 1, 1]);
+    (0..2).for_each(|_| page.send(LogsCommand::Undo));
+    page.wait(500.0);
+    assert_eq!(
+        (lengths(&page), &page.model.logs_setup().refusal[..]),
+        (vec![3, 1, 1], "")
+    );
+}
+
+#[test]
+fn a_step_that_is_half_written_survives_a_reload_and_can_be_saved_and_undone() {
+    let mut page = after_an_election(0);
+    page.send(PlayerCommand::LookAt(LIVE, page.model.now()));
+    page.wait_for_recorder();
+    page.send(EditorCommand::AddStep);
+    page.wait_until("the form and its run", |page| {
+        (page.model.editor().form.as_ref()).is_some_and(|form| form.run.is_some())
+    });
+    page.send(EditorCommand::SaveForm);
+    assert_eq!(page.model.editor().refusal, "Give the step a title.");
+    let mut step = page.model.editor().form.clone().unwrap().step;
+    "A new leader".clone_into(&mut step.title);
+    "It has won.".clone_into(&mut step.caption);
+    page.send(EditorCommand::FillForm(Box::new(step.clone())));
+
+    page.reload();
+    page.run_task([Input::Later(LaterInput::StoredDraft(page.site.draft.clone()))]);
+    page.send(EditorCommand::SaveForm);
+    page.wait_until("the saved step", |page| page.model.editor().form.is_none());
+    assert_eq!(page.model.editor().draft.steps[0].title, step.title);
+    page.send(EditorCommand::SetTitle("Votes".to_owned()));
+    page.send(EditorCommand::Undo);
+    let draft = &page.model.editor().draft;
+    assert_eq!((&draft.title[..], draft.steps.len()), ("Votes", 0));
+}
+
+#[test]
+fn the_notice_about_storage_names_the_nodes_and_goes_when_they_are_well_again() {
+    let mut page = Page::calm(0, 3);
+    page.send(Command::SetTempo(Tempo::Full));
+    let report_room = |page: &mut Page, lacking: Option<&str>| {
+        let lacking = lacking.map(str::to_owned);
+        let batch = Batch::of(page.model.now(), FromNode::Room { lacking });
+        let (id, segments) = (NodeId(2), 0);
+        page.run_task([Input::Node { id, batch, segments }]);
+        page.wait(100.0);
+        page.model.storage_notice()
+    };
+    assert!(report_room(&mut page, Some("full")).starts_with("No disk space: Node 2 cannot write to the log (full)."));
+    assert_eq!(report_room(&mut page, None), "");
+
+    page.site.logs.clear();
+    for (id, who) in [
+        (1, "Node 1, Node 2 and Node 3"),
+        (2, "Node 2 and Node 3"),
+        (3, "Node 3"),
+    ] {
+        let words = format!("the log files of {who} are gone");
+        page.wait_until(&words, |page| page.model.storage_notice().contains(&words));
+        page.send(Command::CrashOrStart(NodeId(id)));
+        page.send(Command::CrashOrStart(NodeId(id)));
+    }
+    page.wait_until("no notice", |page| page.model.storage_notice().is_empty());
+}
