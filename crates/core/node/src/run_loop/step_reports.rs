@@ -2,17 +2,18 @@
 
 use raft_core::Role;
 
-/// The most such reports in a second of wall time. Under load, the page could not keep up with more.
-const REPORTS_A_SECOND_MAX: u32 = 250;
+/// The most such reports in a second of wall time. That covers the usual load. The page could not keep up with the highest one.
+const REPORTS_A_SECOND_MAX: f64 = 1_000.0;
+/// So many more can come at once.
+const BURST_MAX: f64 = 250.0;
 
 /// Counts the flushes with news.
 #[derive(Debug, Default)]
 pub(super) struct StepReports {
-    /// When the present second began, in wall milliseconds.
-    since_wall_ms: f64,
-    count: u32,
-    /// Whether the second before had too many.
-    was_busy: bool,
+    /// The time of the last flush, in wall milliseconds.
+    last_wall_ms: f64,
+    /// The flushes that the rate has not made up for yet, up to twice the burst.
+    excess: f64,
     /// The role at the last flush.
     role: Option<Role>,
 }
@@ -21,17 +22,10 @@ impl StepReports {
     /// Counts a flush with news, and returns whether it gets a report of its own. A new role always does, or the story would say that a node
     /// still leads which has just stopped.
     pub(super) fn allows(&mut self, wall_ms: f64, role: Role) -> bool {
-        if !(0.0..1_000.0).contains(&(wall_ms - self.since_wall_ms)) {
-            *self = StepReports {
-                since_wall_ms: wall_ms,
-                count: 0,
-                was_busy: self.count > REPORTS_A_SECOND_MAX,
-                role: self.role,
-            };
-        }
-        self.count = self.count.saturating_add(1);
+        let seconds = (wall_ms - std::mem::replace(&mut self.last_wall_ms, wall_ms)).abs() / 1_000.0;
+        self.excess = (self.excess - seconds * REPORTS_A_SECOND_MAX).clamp(0.0, 2.0 * BURST_MAX) + 1.0;
         let has_new_role = self.role.replace(role) != Some(role);
-        has_new_role || (!self.was_busy && self.count <= REPORTS_A_SECOND_MAX)
+        has_new_role || self.excess <= BURST_MAX
     }
 }
 
@@ -40,13 +34,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_busy_node_reports_single_steps_again_after_a_calm_second() {
+    fn a_busy_node_reports_single_steps_again_soon_after_its_load_has_ended() {
         let (mut reports, mut wall_ms) = (StepReports::default(), 0.0);
-        let allowed = [20, 900, 900, 20, 20].map(|flushes| {
-            wall_ms += 1_000.0;
-            (0..flushes).filter(|_| reports.allows(wall_ms, Role::Leader)).count()
+        let allowed = [20, 800, 8_000, 8_000, 20, 20].map(|flushes| {
+            let allows = |_: &u32| {
+                wall_ms += 1_000.0 / f64::from(flushes);
+                reports.allows(wall_ms, Role::Leader)
+            };
+            (0..flushes).filter(allows).count()
         });
-        assert_eq!(allowed, [20, 250, 0, 0, 20]);
+        assert_eq!(allowed, [20, 800, 285, 0, 15, 20]);
     }
 
     #[test]

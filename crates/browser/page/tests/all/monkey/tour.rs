@@ -1,6 +1,7 @@
 //! Makes each move once in the present and once in a branch. A few random visits would leave the rare moves out.
 
 use page::model::Command;
+use page::model::load::LoadCommand;
 use page::model::player::PlayerCommand;
 use page_protocol::LIVE;
 use raft_core::NodeId;
@@ -77,5 +78,20 @@ fn the_page_keeps_its_promises_after_each_kind_of_move() {
     for (seed, next) in (0..).zip(MOVES) {
         println!("seed {seed}: {next:?}");
         make_twice(seed, next);
+    }
+}
+
+#[test]
+fn the_page_keeps_its_promises_after_a_click_under_load() {
+    for seed in 0..sweep::size(4, 200) {
+        println!("seed {seed}");
+        let mut monkey = Monkey::arrive(seed, false);
+        monkey.wait(1_500);
+        monkey.page.send(Command::Load(LoadCommand::StartOrStop));
+        monkey.wait(1_500);
+        let clicks = [Move::PushAndCut, Move::PauseNode, Move::SwitchPreVote, Move::Crash];
+        monkey.make(clicks[seed as usize % clicks.len()]);
+        monkey.wait(1_000);
+        monkey.leave();
     }
 }
