@@ -117,7 +117,9 @@ impl Tape {
         let Some(slot) = self.slots.iter_mut().find(|slot| slot.id == id) else {
             return;
         };
-        let boot = slot.incarnations.last().map_or(boot, Incarnation::boot);
+        // After a rollback, a member that stays down has a disk but no boot.
+        let known = slot.changes.last().map_or(boot, |change| change.boot.max(boot));
+        let boot = slot.incarnations.last().map_or(known, Incarnation::boot);
         let before = slot.changes.last().filter(|change| change.boot == boot);
         let was_wiped = before.is_some_and(|change| change.is_wiped);
         let forgot = before.and_then(|change| match (was_wiped, starts_as) {
