@@ -70,6 +70,8 @@ struct Heard {
     id: NodeId,
     /// No report about an earlier instant is missing.
     until: Instant,
+    /// When it got the message with which it boots. After a rollback, the state of its first report can be older.
+    booted: Instant,
     has_state: bool,
 }
 
@@ -93,6 +95,7 @@ impl LiveStory {
                 self.running.push(Heard {
                     id,
                     until: now,
+                    booted: now,
                     has_state: false,
                 });
             }
@@ -104,7 +107,7 @@ impl LiveStory {
                 let at = if self.has_servers {
                     report.now.min(now)
                 } else {
-                    report.now
+                    report.now.max(heard.booted)
                 };
                 let is_first = !std::mem::replace(&mut heard.has_state, true);
                 self.teller.hear(
