@@ -3,7 +3,7 @@
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Node};
 use crate::episodes::call_name;
 use crate::journal::{ActionId, Author, Journal, QueueName};
 
@@ -68,9 +68,16 @@ impl Journal {
 impl Cluster {
     /// Returns the node that a person talks to from a place: the leader of that side, if it has one.
     pub fn node_at_place(&self, place: Option<NodeId>) -> NodeId {
+        // A side without a member is no side of the cluster.
+        let has_member = |id: &NodeId| {
+            self.side_of(*id)
+                .into_iter()
+                .any(|id| self.node(id).is_some_and(Node::is_member))
+        };
         let stood = place
-            .filter(|id| self.node(*id).is_some())
+            .filter(|id| self.node(*id).is_some() && has_member(id))
             .or(self.leader().map(|leader| leader.id))
+            .or(self.members_only().next().map(|member| member.id))
             .unwrap_or(NodeId(1));
         self.leader_beside(stood).map_or(stood, |leader| leader.id)
     }
