@@ -16,8 +16,7 @@ use node::disk::DiskError;
 use node::pending_flush::RETRY_PAUSE_MS;
 use node::protocol::{Boot, FromNode, Recovery, Remedy, Storage, ToNode};
 use node::record::Durability;
-use node::record::TapeSegment;
-use node::run_loop::{self, Arrival, NextTurn, Platform, RunLoop};
+use node::run_loop::{self, Arrival, NextTurn, RunLoop};
 use raft_core::{Instant, NodeId};
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
@@ -205,12 +204,9 @@ impl Host {
                 let next = run_loop.turn(arrivals.drain(..), &self.send);
                 // Nothing can arrive during a turn, so the buffer can be reused.
                 self.arrivals.replace(arrivals);
-                // While time stands, no later turn would send these inputs, such as a cut, to the recorder.
-                if run_loop.clock.paused_at().is_some()
-                    && let steps = run_loop.node.take_steps()
-                    && !steps.is_empty()
-                {
-                    run_loop.platform.record(&TapeSegment::Steps(steps));
+                // While time stands, or a leader is alone, no later turn would send these inputs, such as a cut, to the recorder.
+                if run_loop.clock.paused_at().is_some() || self.roll_call.get().is_some() {
+                    run_loop.record_steps();
                 }
                 let has_reported = matches!(next, Ok(NextTurn::At { .. })) && !run_loop.node.has_urgent_news();
                 if has_reported && let Some(called) = self.roll_call.take() {

@@ -333,7 +333,7 @@ impl<P: Platform> RunLoop<P> {
 
     /// Sends the inputs since the last call to the recorder. This happens with each report, and before any effect of them leaves the node or
     /// reaches its disk.
-    fn record_steps(&mut self) {
+    pub fn record_steps(&mut self) {
         if self.platform.is_recorded() {
             let steps = self.node.take_steps();
             if !steps.is_empty() {

@@ -159,11 +159,8 @@ impl Worker {
             run_loop.platform.wall_ms = wall_ms;
             let next = run_loop.turn(self.arrivals.drain(..), &|batch| self.outbox.post(batch));
             let paused_at = run_loop.clock.paused_at();
-            if paused_at.is_some()
-                && let steps = run_loop.node.take_steps()
-                && !steps.is_empty()
-            {
-                run_loop.platform.record(&TapeSegment::Steps(steps));
+            if paused_at.is_some() || self.asked_until.is_some() {
+                run_loop.record_steps();
             }
             self.due_wall_ms = match next.unwrap() {
                 NextTurn::AtOnce { .. } => Some(wall_ms),
