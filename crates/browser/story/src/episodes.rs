@@ -125,6 +125,8 @@ pub struct Episode {
     pub ended: Option<Instant>,
     /// At most [`SENTENCES_MAX`], and its surprises.
     pub sentences: Vec<Sentence>,
+    /// How many sentences it had before the next action cut it short, if one did.
+    told_by_itself: Option<usize>,
 }
 
 impl Episode {
@@ -360,6 +362,7 @@ impl Story {
             drafts: Vec::new(),
         };
         let is_over = telling.advance(is_cut_short);
+        episode.told_by_itself = is_cut_short.then_some(told);
         self.has_changed |= is_over || episode.sentences.len() > told;
         if is_over {
             // Before the first leader, a person who starts the nodes one by one has lost nothing.
@@ -393,6 +396,7 @@ impl Story {
             began,
             ended: None,
             sentences: Vec::new(),
+            told_by_itself: None,
         });
         keep_last_episodes(&mut self.episodes, EPISODES_MAX);
         let position = self.episodes.len() - 1;

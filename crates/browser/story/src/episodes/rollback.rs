@@ -74,6 +74,12 @@ impl Story {
     /// Drops everything after an instant, and finds again what was unfinished then.
     pub(crate) fn rewind(&mut self, at: Instant, journal: &Journal) {
         self.roll_back(at);
+        // The action that has cut the last episode short is undone, too.
+        if let Some(last) = self.episodes.last_mut()
+            && let Some(count) = last.told_by_itself.take()
+        {
+            last.sentences.truncate(count);
+        }
         self.queue = journal.queue_at(at);
         self.said.anything = !self.episodes.is_empty();
         self.tried.forget_lost_majority();

@@ -155,3 +155,37 @@ fn a_link_and_a_file_have_the_episode_of_a_recovery() {
         assert!(live == of_file, "seed {seed}: {live:#?} {of_file:#?}");
     }
 }
+
+#[test]
+fn a_rollback_to_just_before_a_click_drops_what_that_click_has_cut_short() {
+    for seed in 0..sweep::size(2, 30) {
+        let mut page = Page::calm(seed, 3);
+        page.send(Command::SetTempo(Tempo::Full));
+        page.send(Command::Push);
+        page.frame(1.0);
+        page.send(Command::Push);
+        page.wait(1_000.0);
+        let second = page.model.live_story().episodes().last().unwrap().began;
+        look_at(&mut page, Instant(second.0 - 1));
+        confirm(&mut page, ConfirmableAction::GoLive);
+        assert_eq!(lines(page.model.live_story()), story_of_file(&mut page), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_node_that_is_down_since_a_rollback_is_shown_empty_after_its_wipe() {
+    let mut page = Page::calm(0, 3);
+    page.send(Command::SetTempo(Tempo::Full));
+    let id = NodeId(2);
+    page.send(Command::CrashOrStart(id));
+    page.wait(1_000.0);
+    let at = page.model.now();
+    look_at(&mut page, at);
+    confirm(&mut page, ConfirmableAction::GoLive);
+    page.send(UserAction::Wipe(id));
+    page.wait(1_000.0);
+    let at = page.model.now();
+    look_at(&mut page, at);
+    assert!(page.model.shows_past());
+    assert_eq!(page.model.shown().node(id).unwrap().log, []);
+}

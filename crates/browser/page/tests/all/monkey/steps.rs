@@ -38,7 +38,8 @@ impl Page {
         while !is_done(self) {
             assert!(
                 self.wall_ms - began_ms < PATIENCE_MS,
-                "waited in vain for {what}; notices: {:?}",
+                "waited in vain for {what} at {}; notices: {:?}",
+                self.model.shown_at(),
                 self.model.notices()
             );
             self.frame(2.0 * FRAME_MS);
