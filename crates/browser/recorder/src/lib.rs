@@ -36,6 +36,7 @@ pub mod why;
 pub use any_run::{AnyRun, NodeSummary};
 pub use files::{Boot, Boots, FilePart, OPENED_BYTES_MAX, RaftEvents, ReplayedRun, RunFiles, open_recording};
 pub use recorder::Recorder;
+pub use recording::lineage::RunPart;
 pub use recording::rollback::carry_over;
 pub use recording::{FileCommand, KEPT_BYTES_MAX, Recording};
 pub use run::scenario_cuts::ScenarioCuts;

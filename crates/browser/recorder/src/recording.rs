@@ -10,7 +10,7 @@ mod elections;
 mod empty_starts;
 pub(crate) mod format;
 mod gaps;
-mod lineage;
+pub(crate) mod lineage;
 mod members;
 mod paper;
 mod paper_tab;

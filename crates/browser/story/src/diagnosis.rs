@@ -23,6 +23,19 @@ pub enum Shortage {
     Apart,
 }
 
+/// Why a node exchanges messages with no majority.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lack {
+    /// It is paused, or has no disk space.
+    Stalls,
+    /// Its messages reach too few voters.
+    Unheard,
+    /// They reach enough, but the messages of too few voters reach it.
+    HearsTooFew,
+    /// Enough hear it, and it hears enough, but too few do both.
+    OneWay,
+}
+
 /// Why messages do not pass between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Obstacle {
@@ -114,6 +127,22 @@ pub fn may_follow(cluster: &Cluster, leader: &Node, node: &Node) -> bool {
 /// Reports whether a node works and exchanges messages with a majority.
 pub fn reaches_majority(cluster: &Cluster, node: &Node) -> bool {
     works(node) && count(cluster, &|other| cluster.are_linked(node.id, other.id)).is_enough()
+}
+
+/// Returns what is short for a node that reaches no majority.
+pub fn lack(cluster: &Cluster, node: &Node) -> Lack {
+    if std::env::var("OLD").is_ok() {
+        return Lack::Unheard;
+    } // TEMP
+    if !works(node) {
+        Lack::Stalls
+    } else if !count(cluster, &|other| !cluster.is_cut(node.id, other.id)).is_enough() {
+        Lack::Unheard
+    } else if !count(cluster, &|other| !cluster.is_cut(other.id, node.id)).is_enough() {
+        Lack::HearsTooFew
+    } else {
+        Lack::OneWay
+    }
 }
 
 /// Counts the voters that can take part on one side of a cut.

@@ -30,7 +30,7 @@ pub mod viewpoint;
 pub mod what_if;
 pub mod write_words;
 
-pub use diagnosis::Shortage;
+pub use diagnosis::{Lack, Shortage};
 pub use episodes::*;
 pub use journal::{Setting, ToldAct};
 pub use teller::{NodeNews, Teller};

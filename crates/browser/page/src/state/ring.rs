@@ -3,4 +3,5 @@
 pub mod availability;
 pub mod captions;
 pub mod count;
+pub mod cuts;
 pub mod lasso;

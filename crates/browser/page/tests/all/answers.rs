@@ -102,7 +102,12 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         C::Rejoins { node } => event(about(node), &[&format!("{node} may have lost its disk")]),
         C::LeaderSplitOff { leader, .. } => event(
             "Why is the leader out of reach?".to_owned(),
-            &[&story::Headline::OutOfReach(*leader).detail()],
+            &[
+                &story::Headline::OutOfReach(*leader, story::Lack::Unheard).detail(),
+                &format!("{leader} handles no"),
+                &format!("{leader} hears from too few"),
+                "work both ways",
+            ],
         ),
         C::NoMajority(_) => event("Why is there no majority?".to_owned(), &[&claim.to_string()]),
         C::MajorityRule { .. } => event(
@@ -199,7 +204,10 @@ fn expected(claim: &Claim) -> Vec<Expected> {
             format!("Why is entry {index} not committed on {leader}?"),
             &[
                 &format!("{leader} counts entry {index} on"),
-                &story::Headline::OutOfReach(*leader).detail(),
+                &story::Headline::OutOfReach(*leader, story::Lack::Unheard).detail(),
+                &format!("{leader} handles no"),
+                &format!("{leader} hears from too few"),
+                "work both ways",
             ],
         ),
         C::Lags { node, .. } | C::Level { node, .. } => state(about(node), &[&node.to_string()]),

@@ -152,13 +152,13 @@ fn on_headline(cluster: &Cluster) -> Click {
     let (kind, title) = match headline {
         Headline::Leads { leader, .. } => ("a leader", format!("Why does {leader} lead term")),
         Headline::Election(candidate, _) => ("an election", format!(" {candidate} ")),
-        Headline::OutOfReach(_) => ("out of reach", "Why is the leader out of reach?".to_owned()),
+        Headline::OutOfReach(..) => ("out of reach", "Why is the leader out of reach?".to_owned()),
         Headline::NoLeader | Headline::LacksData => ("no leader", "Why is there no leader?".to_owned()),
         Headline::NoMajority(_) | Headline::Starting => ("no majority", "Why is there no majority?".to_owned()),
     };
     let answer = match headline {
         Headline::NoMajority(shortage) => Claim::NoMajority(shortage).to_string(),
-        Headline::OutOfReach(_) => headline.detail(),
+        Headline::OutOfReach(..) => headline.detail(),
         _ => String::new(),
     };
     click(kind, why::of_headline(&headline), title, &answer)

@@ -2,12 +2,14 @@
 //!
 //! - [`ledger`] reads the simulator's nodes and disks, and remembers what they have ever done.
 //! - [`screens`] gives the same run to the page: once as the reports of live nodes, once as instants of the past.
+//! - [`replay`] keeps the ledger for a run of the real page, whose sentences the monkey reads.
 //! - [`oracle`] and [`recorded`] judge each claim by the ledger alone. They call nothing that makes a claim.
 
 mod findings;
 mod ledger;
 mod oracle;
 mod recorded;
+mod replay;
 mod screens;
 mod watch;
 
@@ -22,7 +24,8 @@ use raft_core::{Duration, Features, Instant, NodeId, Rule, Rules};
 use sim::{Scenario, ScenarioOptions, Settings};
 use trace::UserAction;
 
-use self::findings::Findings;
+pub(crate) use self::findings::Findings;
+pub(crate) use self::replay::Replay;
 
 fn texts() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts"))
@@ -115,12 +118,17 @@ fn every_claim_is_true_under_all_faults_of_the_second_hundred_seeds() {
 fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
     let mut findings = Findings::default();
     let usual = Lesson::read("title: Usual\nstep:\ndo: start all", None).unwrap().setup;
-    for seed in sweep::sample(25, 0..28_u64) {
+    for seed in sweep::sample(25, 0..28 + 2 * Rule::ALL.len() as u64) {
+        let rules = match seed {
+            ..24 => Rules::default(),
+            24..28 => Rules::without(Rule::FullMajority),
+            _ => Rules::without(Rule::ALL[(seed as usize - 28) / 2]),
+        };
         let setup = Setup {
             seed,
             nodes: [3, 4, 5][seed as usize % 3],
             features: [Features::NONE, Features::default()][seed as usize % 2],
-            rules: Rules::default().with(Rule::FullMajority, seed < 24),
+            rules,
             ..usual.clone()
         };
         let mut actions: Vec<_> = (setup.members().into_iter())
@@ -161,7 +169,13 @@ fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
             };
             actions.extend(next.into_iter().map(|action| (at, action)));
         }
-        watch::script(&format!("person {seed}"), &setup, &actions, at, &mut findings);
+        watch::script(
+            &format!("person {seed} without {:?}", rules.ablated()),
+            &setup,
+            &actions,
+            at,
+            &mut findings,
+        );
     }
     findings.conclude_sweep(&[
         "Split",

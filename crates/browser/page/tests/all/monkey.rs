@@ -10,6 +10,7 @@ mod page;
 mod playing;
 mod progress;
 mod properties;
+mod reading;
 mod rollbacks;
 mod side_panels;
 mod site;
@@ -18,6 +19,7 @@ mod tour;
 mod worker;
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use ::page::model::Browser;
 
@@ -126,6 +128,7 @@ impl Monkey {
         let delays = Delays {
             nodes_ms: dice.pick(&[0, 2, 20]).unwrap(),
             recorder_ms: dice.below(2) * DELAY_MS_MAX,
+            are_orders_instant: false,
         };
         let browser = Browser {
             prefers_reduced_motion: dice.below(4) == 0,
@@ -168,11 +171,16 @@ fn visit(seed: u64, is_printing: bool) -> BTreeSet<Seen> {
     monkey.leave()
 }
 
+/// Returns the seeds that `MONKEY_SEEDS` names, or else the usual ones.
+fn seeds(usual: &str) -> Range<u64> {
+    let seeds = std::env::var("MONKEY_SEEDS").unwrap_or(usual.to_owned());
+    let (first, end) = seeds.split_once("..").unwrap();
+    first.parse().unwrap()..end.parse().unwrap()
+}
+
 /// Makes the visits whose seeds leave this remainder. Each half is a test of its own, so that two processors share them.
 fn make_visits(half: u64) {
-    let seeds = std::env::var("MONKEY_SEEDS").unwrap_or(sweep::size("0..8", "0..1000").to_owned());
-    let (first, end) = seeds.split_once("..").unwrap();
-    let seeds = first.parse::<u64>().unwrap()..end.parse().unwrap();
+    let seeds = seeds(sweep::size("0..8", "0..1000"));
     let count = seeds.clone().count();
     let (mut seen, mut failed) = (BTreeSet::new(), Vec::new());
     for seed in seeds.filter(|seed| seed % 2 == half) {

@@ -4,14 +4,41 @@ use std::iter;
 
 use page_protocol::LIVE;
 use raft_core::{Instant, NodeId};
-use story::journal::Journal;
-use trace::tape::DiskState;
+use story::journal::{Journal, just_before};
+use trace::ClientEvent;
+use trace::tape::{DiskState, NodeSegment};
 
 use super::Recording;
 use crate::run::event_stream::EventStream;
 use crate::run::{Run, events_since};
 
+/// What one run adds to a history.
+#[derive(Debug)]
+pub struct RunPart {
+    /// The instant at which it takes over.
+    pub from: Instant,
+    /// Its nodes at that instant.
+    pub members: Vec<NodeId>,
+    /// Their inputs.
+    pub segments: Vec<NodeSegment>,
+    /// What the clients did, each with its number.
+    pub calls: Vec<(Instant, u16, ClientEvent)>,
+}
+
 impl Recording {
+    /// Returns the history of the shown run, oldest part first. With it, a test can rebuild the nodes that the page speaks of.
+    pub fn parts_of_shown_run(&self) -> Vec<RunPart> {
+        let part = |(run, until): (&Run, Instant)| RunPart {
+            from: run.left(),
+            members: run.checked_run.tape.members_at(run.left()),
+            segments: run.checked_run.tape.segments(just_before(run.left()), until),
+            calls: run.client_events().filter(|(at, ..)| *at <= until).collect(),
+        };
+        let mut parts = Vec::from_iter(self.lineage(self.run_shown(), Instant::NEVER).map(part));
+        parts.reverse();
+        parts
+    }
+
     pub(crate) fn live(&self) -> &Run {
         &self.runs[&LIVE]
     }

@@ -158,16 +158,18 @@ impl Run {
     }
 
     /// Returns the last recorded instant. A single node rests after it has answered, so its client gets the answer after its last step.
+    /// And a person can go on clicking while all nodes are down or paused.
     pub(super) fn recorded_until(&self) -> Instant {
         let tape = &self.checked_run.tape;
-        let running = tape.members().filter(|id| tape.node(*id).is_some());
+        let running = || tape.members().filter_map(|id| tape.node(id));
         let Some(journal) = &self.journal else {
             return tape.reached();
         };
         let later = &journal.entries()[journal.until(tape.reached()).len()..];
         let is_answer = |(_, record): &&Entry| matches!(record, Record::Client(_, ClientEvent::Returned(_)));
-        match later.iter().rfind(is_answer) {
-            Some((at, _)) if running.count() == 1 => *at,
+        match (later.last(), later.iter().rfind(is_answer)) {
+            (Some((at, _)), _) if running().all(node::Node::is_paused) => *at,
+            (_, Some((at, _))) if running().count() == 1 => *at,
             _ => tape.reached(),
         }
     }

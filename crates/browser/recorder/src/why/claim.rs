@@ -174,7 +174,7 @@ pub enum Claim {
     /// The voters that have kept their data are no majority.
     LacksData,
     /// The node leads, but is paused or reaches no majority.
-    OutOfReach(NodeId),
+    OutOfReach(NodeId, story::Lack),
     /// The node acts as leader, although another one leads this later term.
     Replaced(NodeId, NodeId, Term),
     /// The node acts as leader, although another one is in this later term.

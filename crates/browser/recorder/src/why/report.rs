@@ -155,7 +155,7 @@ fn title_without_node(topic: &Topic, answer: &Claim) -> String {
     match (topic, answer) {
         (_, Claim::Took(_, took, _)) => format!("Why did this call take {}?", milliseconds(*took)),
         (Topic::Cluster, Claim::NoMajority(_)) => "Why is there no majority?".to_owned(),
-        (Topic::Cluster, Claim::OutOfReach(_)) => "Why is the leader out of reach?".to_owned(),
+        (Topic::Cluster, Claim::OutOfReach(..)) => "Why is the leader out of reach?".to_owned(),
         (Topic::Cluster, Claim::NoLeader | Claim::LacksData | Claim::Replaced(..) | Claim::Outdated(..)) => {
             "Why is there no leader?".to_owned()
         }

@@ -270,7 +270,7 @@ impl Display for Claim {
             Claim::NoLeader => f.write_str("No node leads, and only a leader commits entries."),
             Claim::NoMajority(shortage) => story::Claim::NoMajority(*shortage).fmt(f),
             Claim::LacksData => f.write_str(&Headline::LacksData.detail()),
-            Claim::OutOfReach(leader) => f.write_str(&Headline::OutOfReach(*leader).detail()),
+            Claim::OutOfReach(leader, lack) => f.write_str(&Headline::OutOfReach(*leader, *lack).detail()),
             Claim::Replaced(node, leader, term) => {
                 write!(
                     f,

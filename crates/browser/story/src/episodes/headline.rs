@@ -5,8 +5,10 @@ use std::fmt;
 use raft_core::{NodeId, Role};
 
 use crate::cluster::{Cluster, Node};
-use crate::diagnosis::Shortage;
-use crate::diagnosis::{count, has_unseen, is_starting, lacks_data, may_follow, reaches_majority, shortage, works};
+use crate::diagnosis::{Lack, Shortage};
+use crate::diagnosis::{
+    count, has_unseen, is_starting, lack, lacks_data, may_follow, reaches_majority, shortage, works,
+};
 
 /// The state of a cluster at an instant. `Display` formats it in English.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +27,7 @@ pub enum Headline {
     /// No such node leads, and this one asks for votes or pre-votes. It reaches a majority. So many nodes do that.
     Election(NodeId, usize),
     /// This node acts as leader, but it is paused or reaches no majority. No election runs yet.
-    OutOfReach(NodeId),
+    OutOfReach(NodeId, Lack),
     /// A majority can work together, but has no leader and runs no election yet.
     NoLeader,
     /// A majority works, but the nodes that have kept their data are no majority.
@@ -77,7 +79,9 @@ pub fn headline(cluster: &Cluster) -> Headline {
         Some(candidate) => Headline::Election(candidate.id, cluster.nodes().filter(stands).count()),
         None => (cluster.leader())
             .filter(|leader| !reaches_majority(cluster, leader))
-            .map_or(Headline::NoLeader, |leader| Headline::OutOfReach(leader.id)),
+            .map_or(Headline::NoLeader, |leader| {
+                Headline::OutOfReach(leader.id, lack(cluster, leader))
+            }),
     }
 }
 
@@ -93,7 +97,10 @@ impl Headline {
             Headline::Leads { count, all, .. } => format!("{count} of {all} nodes take part. That is enough."),
             Headline::Election(candidate, 1) => format!("{candidate} wants to lead."),
             Headline::Election(_, count) => format!("{count} nodes want to lead."),
-            Headline::OutOfReach(leader) => format!("Too few nodes hear from {leader}."),
+            Headline::OutOfReach(leader, Lack::Stalls) => format!("{leader} handles no messages."),
+            Headline::OutOfReach(leader, Lack::Unheard) => format!("Too few nodes hear from {leader}."),
+            Headline::OutOfReach(leader, Lack::HearsTooFew) => format!("{leader} hears from too few nodes."),
+            Headline::OutOfReach(leader, Lack::OneWay) => format!("Too few links of {leader} work both ways."),
             Headline::NoLeader => "The node that waits the shortest will try first.".to_owned(),
             Headline::LacksData => "A node without data waits before it votes.".to_owned(),
             Headline::NoMajority(Shortage::TooFew { count: 0, .. }) => String::new(),
@@ -111,7 +118,7 @@ impl fmt::Display for Headline {
             Headline::Starting => f.write_str("Nodes are starting"),
             Headline::Leads { leader, .. } => write!(f, "{leader} leads"),
             Headline::Election(..) => f.write_str("An election runs"),
-            Headline::OutOfReach(_) => f.write_str("The leader is out of reach"),
+            Headline::OutOfReach(..) => f.write_str("The leader is out of reach"),
             Headline::NoLeader => f.write_str("No leader: an election is due"),
             Headline::LacksData => f.write_str("No leader: too few nodes have their data"),
             Headline::NoMajority(_) => f.write_str("No majority: the cluster waits"),

@@ -11,9 +11,9 @@ use raft_core::Instant;
 use translation::{Catalogue, Translator};
 
 #[derive(Default)]
-pub(super) struct Findings {
+pub(crate) struct Findings {
     /// The run, the screen and the instant that are being judged.
-    pub(super) place: (String, &'static str, Instant),
+    pub(crate) place: (String, &'static str, Instant),
     /// For each variant of each type of claim: its name and its first sentence.
     kinds: Vec<(String, String)>,
     /// For the address of each type's name, a bit for each variant in `kinds`. A map would take most of the test's time.
@@ -69,12 +69,14 @@ impl Findings {
     }
 
     /// Notes whether a statement is true. `example` begins with its kind.
-    pub(super) fn require(&mut self, is_true: bool, subject: &str, example: &dyn Fn() -> String) {
+    pub(crate) fn require(&mut self, is_true: bool, subject: &str, example: &dyn Fn() -> String) {
         self.judged += 1;
         if !is_true {
             let (example, (run, screen, at)) = (example(), &self.place);
             let kind: String = example.chars().take_while(char::is_ascii_alphabetic).collect();
-            let known = self.wrong.entry(format!("{subject} {kind}, {screen}"));
+            let known = self
+                .wrong
+                .entry(format!("{} {kind}, {screen}", subject.rsplit("::").next().unwrap()));
             known.or_insert_with(|| (0, format!("{run} at {at}: {example}"))).0 += 1;
         }
     }
@@ -85,7 +87,7 @@ impl Findings {
     }
 
     /// Fails if a claim was false, if one of these kinds was never made, or if a sentence has no German.
-    pub(super) fn conclude(self, expected: &[&str]) {
+    pub(crate) fn conclude(self, expected: &[&str]) {
         println!("{} claims of {} kinds", self.judged, self.kinds.len());
         let mut faults: Vec<String> = (self.wrong.iter())
             .map(|(kind, (count, example))| format!("{count} × {kind}: {example}"))

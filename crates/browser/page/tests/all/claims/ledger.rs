@@ -64,6 +64,8 @@ pub(super) struct Ledger {
     /// Each entry that a node has ever flushed, with the instant.
     flushed: BTreeMap<(NodeId, LogIndex, Term), Instant>,
     pub(super) is_violated: bool,
+    /// Whether a node has lost its disk.
+    pub(super) has_lost_disk: bool,
     /// Whether this is the history after a rollback, whose earlier commits are unknown.
     pub(super) is_resumed: bool,
 }
@@ -154,6 +156,7 @@ impl Ledger {
     pub(super) fn set_disk(&mut self, at: Instant, id: NodeId, starts_as: Option<&Node>) {
         let position = self.make_room(id);
         let member = &mut self.members[position];
+        self.has_lost_disk |= starts_as.is_none() && !member.states.is_empty();
         member.has_memory &= starts_as.is_some();
         member.states.truncate(member.has_memory.into());
         let Some(node) = starts_as else { return };
@@ -328,8 +331,12 @@ impl Ledger {
 
     /// Reports whether two nodes run, the second one works, and messages pass in both directions.
     pub(super) fn reaches(&self, one: NodeId, other: NodeId) -> bool {
-        let sends = |from, to| self.running(from).is_some_and(|state| !state.cut.contains(&to));
-        self.works(other) && sends(one, other) && sends(other, one)
+        self.works(other) && self.sends(one, other) && self.sends(other, one)
+    }
+
+    /// Reports whether a node runs, and the link to another one is open.
+    pub(super) fn sends(&self, from: NodeId, to: NodeId) -> bool {
+        self.running(from).is_some_and(|state| !state.cut.contains(&to))
     }
 
     pub(super) fn leaders(&self) -> impl Iterator<Item = (NodeId, &State)> {

@@ -1,6 +1,7 @@
 //! Judges the claims of the page about one instant.
 
 mod nodes;
+mod ring;
 
 use std::cell::OnceCell;
 
@@ -35,7 +36,7 @@ pub(super) struct Promises {
 impl Promises {
     pub(super) fn check(&mut self, ledger: &Ledger, findings: &mut Findings) {
         let circumstances = ledger.circumstances();
-        if circumstances != self.circumstances || ledger.is_violated {
+        if circumstances != self.circumstances {
             (self.circumstances, self.unavailable) = (circumstances, None);
             self.deposed.clear();
         }
@@ -53,7 +54,7 @@ impl Promises {
             findings.require(is_kept, "future", &|| format!("Deposed {id} committed {commit_index}"));
             if let Some((index, _)) = self
                 .never_lost
-                .filter(|(_, said_in)| term > *said_in && !ledger.is_violated)
+                .filter(|(_, said_in)| term > *said_in && !ledger.has_lost_disk)
             {
                 let has_it = leader
                     .term_at(index)
@@ -61,6 +62,10 @@ impl Promises {
                 findings.require(has_it, "future", &|| format!("NeverLost, but {id} lacks entry {index}"));
             }
         }
+    }
+
+    fn nothing_is_committed(&mut self, ledger: &Ledger) {
+        self.unavailable = Some(self.unavailable.unwrap_or(ledger.committed()).min(ledger.committed()));
     }
 
     fn nobody_commits(&mut self, ledger: &Ledger) {
@@ -91,6 +96,8 @@ pub(super) fn judge(cluster: &Cluster, at: Instant, ledger: &Ledger, promises: &
         promises,
         findings,
     };
+    oracle.headline();
+    oracle.cuts();
     oracle.top_line();
     oracle.ring_foot();
     oracle.change();
@@ -432,7 +439,8 @@ impl<'a> Oracle<'a> {
         let named = self.named;
         let is_leader = |id| named == Some(id);
         Some(match claim {
-            CommitClaim::NeedsVotes | CommitClaim::TransferAdvice | CommitClaim::SelectOne => true,
+            CommitClaim::TransferAdvice | CommitClaim::SelectOne => true,
+            CommitClaim::NeedsVotes => ledger.needed(5) == 3,
             CommitClaim::NoLeader => ledger.leaders().all(|(id, _)| !ledger.has_followers(id)),
             &CommitClaim::NoMajority(Shortage::TooFew { count, needed, all }) => {
                 let tally = Tally { count, needed, all };
@@ -474,7 +482,8 @@ impl<'a> Oracle<'a> {
                     (known().filter(never_rejoined).count()..=known().count()).contains(copies)
                         && *needed == ledger.needed(voters.len())
                 };
-                copies < needed && voter_sets(&leader.status.configuration).iter().any(fits)
+                let is_named_rightly = ledger.needed(5) == 3 || !claim.to_string().contains("majority");
+                is_named_rightly && copies < needed && voter_sets(&leader.status.configuration).iter().any(fits)
             }
             CommitClaim::OlderTerm(id, term) => {
                 let (status, (index, own)) = (&leader?.status, entry?);

@@ -41,6 +41,8 @@ pub(super) struct Delays {
     pub(super) nodes_ms: u64,
     /// Between the page and the recorder.
     pub(super) recorder_ms: u64,
+    /// Whether the page's messages reach a Worker in no time.
+    pub(super) are_orders_instant: bool,
 }
 
 /// One direction of a channel. No message overtakes another on it.
@@ -196,6 +198,10 @@ impl Page {
         ticket
     }
 
+    pub(super) fn recording(&self) -> &recorder::Recording {
+        &self.recorder.as_ref().unwrap().recording
+    }
+
     /// Gives the model the inputs of one task of the browser.
     pub(super) fn run_task(&mut self, inputs: impl IntoIterator<Item = Input>) {
         self.of_this_task.extend(inputs);
@@ -294,7 +300,11 @@ impl Page {
             Port::ToWorker(_) | Port::FromWorker(_) | Port::Tape(_) => self.delays.nodes_ms,
             Port::ToRecorder | Port::FromRecorder | Port::Files | Port::Searcher(_) => self.delays.recorder_ms,
         };
-        let due_us = (self.wall_ms * 1e3) as u64 + 50 + self.dice.below(longest_ms * 1_000 + 1);
+        let delay_us = match port {
+            Port::ToWorker(_) if self.delays.are_orders_instant => 0,
+            _ => 50 + self.dice.below(longest_ms * 1_000 + 1),
+        };
+        let due_us = (self.wall_ms * 1e3) as u64 + delay_us;
         let last_us = self.last_arrivals.entry(port).or_default();
         *last_us = due_us.max(*last_us);
         self.sent += 1;

@@ -424,7 +424,7 @@ impl Oracle<'_> {
                     && stands(id)
                     && self.by_members(|members| has_no_leader(members) && reaches(id, members, &|_| true))
             }
-            Headline::OutOfReach(id) => has_role(id, Role::Leader) && self.by_members(has_no_leader),
+            Headline::OutOfReach(id, _) => has_role(id, Role::Leader) && self.by_members(has_no_leader),
             Headline::NoLeader => self.by_members(has_no_leader),
             Headline::LacksData => self.by_members(|members| {
                 has_no_leader(members)

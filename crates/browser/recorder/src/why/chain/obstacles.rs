@@ -24,7 +24,7 @@ impl Chain<'_> {
     pub(super) fn headline(&mut self, at: Instant) {
         match headline(&self.cluster(at)) {
             Headline::Leads { leader, .. } => self.role(leader, at),
-            Headline::OutOfReach(leader) => self.out_of_reach(leader, at),
+            Headline::OutOfReach(leader, _) => self.out_of_reach(leader, at),
             Headline::Election(candidate, _) => {
                 self.no_leader(at);
                 self.role(candidate, at);
@@ -79,8 +79,9 @@ impl Chain<'_> {
 
     /// Explains why a leader reaches no majority.
     pub(super) fn out_of_reach(&mut self, id: NodeId, at: Instant) {
-        self.add(at, Claim::OutOfReach(id));
         let cluster = self.cluster(at);
+        let Some(leader) = cluster.node(id) else { return };
+        self.add(at, Claim::OutOfReach(id, diagnosis::lack(&cluster, leader)));
         for member in cluster.members_only().filter(|member| member.id != id) {
             self.fault_between(id, member.id, at);
         }
@@ -266,11 +267,10 @@ impl Chain<'_> {
         // Before the first flush, the count of the copies would hide that there will never be enough.
         let cluster = self.cluster(at);
         if copies.is_empty()
-            && cluster
-                .node(id)
-                .is_some_and(|node| !diagnosis::reaches_majority(&cluster, node))
+            && let Some(node) = cluster.node(id)
+            && !diagnosis::reaches_majority(&cluster, node)
         {
-            self.add(at, Claim::OutOfReach(id));
+            self.add(at, Claim::OutOfReach(id, diagnosis::lack(&cluster, node)));
         } else {
             self.add(at, Claim::LacksCopies(id, awaited, tally(&copies)));
         }

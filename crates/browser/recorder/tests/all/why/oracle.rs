@@ -370,7 +370,7 @@ Claim::Copied(id, index, leader) => {
             Claim::LacksData => self.nodes(at).any(|node| {
                 !node.view().configuration.is_majority(|id| self.takes_part(id, at))
             }),
-            Claim::OutOfReach(id) => is(id, &|node| leads(node) && !self.reaches_majority(node, at)),
+            Claim::OutOfReach(id, _) => is(id, &|node| leads(node) && !self.reaches_majority(node, at)),
             Claim::Replaced(id, other, term) | Claim::Outdated(id, other, term) => {
                 is(id, &|node| leads(node) && node.view().term < *term)
                     && is_or_down(other, &|node| node.view().term == *term)

@@ -1,0 +1,169 @@
+//! Replays the inputs of a recorded run into a ledger, so that the oracle can judge the screens of the real page.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use ftqueue::Operation;
+use node::record::Step;
+use node::{Epoch, Node, NodeOutbox};
+use page::model::Model;
+use raft_core::{Instant, NodeId};
+use recorder::RunPart;
+use story::call_name;
+use trace::tape::{NodeSegment, Origin, TapeSegment};
+use trace::{ClientEvent, RunEvent, RunEventKind};
+
+use super::findings::Findings;
+use super::ledger::Ledger;
+use super::oracle::{self, Promises};
+
+/// A run, and how far it has been replayed.
+pub(crate) struct Replay {
+    /// What is still to come, in the order of time.
+    inputs: VecDeque<(Instant, NodeId, TapeSegment)>,
+    nodes: BTreeMap<NodeId, Node>,
+    epoch: Epoch,
+    ledger: Ledger,
+    promises: Promises,
+    /// Each call: its client, its name, its beginning and its end.
+    calls: Vec<(u16, String, Instant, Instant)>,
+}
+
+impl Replay {
+    pub(crate) fn of(parts: Vec<RunPart>) -> Replay {
+        let mut calls: Vec<(u16, String, Instant, Instant)> = Vec::new();
+        for (at, client, event) in parts.iter().flat_map(|part| &part.calls) {
+            match event {
+                ClientEvent::Invoked(Operation::Write(ftqueue::Write::CreateQueue { .. })) | ClientEvent::Sent(..) => {}
+                ClientEvent::Invoked(operation) => calls.push((*client, call_name(operation), *at, Instant::NEVER)),
+                ClientEvent::Returned(_) | ClientEvent::Cancelled | ClientEvent::GaveUp => {
+                    let open = calls
+                        .iter_mut()
+                        .filter(|call| call.0 == *client && call.3 == Instant::NEVER);
+                    open.for_each(|call| call.3 = *at);
+                }
+            }
+        }
+        Replay {
+            nodes: BTreeMap::new(),
+            epoch: Epoch::default(),
+            ledger: Ledger::new(&parts[0].members, false),
+            promises: Promises::default(),
+            inputs: in_order(parts).into(),
+            calls,
+        }
+    }
+
+    /// Judges all that the page says about the instant that it shows. The instants must be shown in their order.
+    pub(crate) fn judge(&mut self, model: &Model, findings: &mut Findings) {
+        let at = model.shown_at();
+        self.run_until(at, findings);
+        findings.place.2 = at;
+        let violation = model.panel().verdict.violation.as_ref();
+        self.ledger.is_violated |= violation.is_some_and(|first| first.at <= at);
+        oracle::judge(model.shown(), at, &self.ledger, &mut self.promises, findings);
+        self.judge_tickets(model, findings);
+    }
+
+    /// A ticket stands for a call from its click to its answer. The call can still wait for a client or for its queue.
+    fn judge_tickets(&self, model: &Model, findings: &mut Findings) {
+        let (at, tickets) = (model.shown_at(), model.viewpoint().tickets);
+        for ticket in &tickets {
+            let named = || self.calls.iter().filter(|call| call.1 == ticket.name);
+            let is_true = named().any(|call| call.3 >= at) || named().all(|call| call.2 > at) || ticket.is_in_line;
+            findings.require(is_true, "ticket", &|| format!("Answered {ticket:?}"));
+        }
+        let open = self.calls.iter().filter(|call| call.2 < at && at < call.3);
+        for (_, name, ..) in open.filter(|_| !model.shows_lesson()) {
+            let has_ticket = tickets.iter().any(|ticket| ticket.name == *name);
+            findings.require(has_ticket, "ticket", &|| format!("Missing for {name}: {tickets:?}"));
+        }
+    }
+
+    fn run_until(&mut self, end: Instant, findings: &mut Findings) {
+        while let Some(at) = self.inputs.front().map(|input| input.0).filter(|at| *at <= end) {
+            let mut events = Vec::new();
+            while let Some((_, id, segment)) = self.inputs.pop_front_if(|input| input.0 == at) {
+                self.apply(at, id, segment, &mut events);
+            }
+            let running = Vec::from_iter(self.nodes.values());
+            if let Some(node) = running.iter().find(|node| node.epoch() > self.epoch) {
+                self.epoch = node.epoch();
+                (self.ledger, self.promises) = (Ledger::new(&self.ledger.ids, true), Promises::default());
+            }
+            self.ledger.look(at, &running, None, &events);
+            findings.place.2 = at;
+            self.promises.check(&self.ledger, findings);
+        }
+    }
+
+    fn apply(&mut self, at: Instant, id: NodeId, segment: TapeSegment, events: &mut Vec<RunEvent>) {
+        let mut out = NodeOutbox::default();
+        match segment {
+            TapeSegment::Began { origin, .. } => {
+                let node = match origin {
+                    Origin::State(state) => Node::load(&state).unwrap(),
+                    Origin::Disk {
+                        config,
+                        files,
+                        durability,
+                    } => {
+                        if durability.forgets() {
+                            self.ledger.set_disk(at, id, None);
+                        }
+                        Node::boot(*config, [&files[0], &files[1]], at, &mut out).unwrap().0
+                    }
+                };
+                self.nodes.insert(id, node);
+            }
+            TapeSegment::Steps(steps) => {
+                let (node, mut reported) = (self.nodes.get_mut(&id).unwrap(), Vec::new());
+                for step in steps {
+                    match step {
+                        Step::Take(at, input) => node.handle_input(at, input, &mut out),
+                        Step::Flush => node.flush(&mut out),
+                    }
+                }
+                node.take_events(&mut reported);
+                let event = |(at, event)| RunEvent {
+                    at,
+                    what: RunEventKind::Reported { node: id, event },
+                };
+                events.extend(reported.into_iter().map(event));
+            }
+            TapeSegment::Ended { .. } => {
+                // The ledger must see the last steps before the node is gone.
+                self.ledger
+                    .look(at, &Vec::from_iter(self.nodes.values()), None, &std::mem::take(events));
+                if let Some(node) = self.nodes.remove(&id) {
+                    self.ledger.set_disk(at, id, Some(&node.restarted().unwrap()));
+                }
+            }
+            TapeSegment::Down { starts_as, .. } => {
+                let node = starts_as.map(|state| Node::load(&state).unwrap());
+                self.ledger.set_disk(at, id, node.as_ref());
+            }
+        }
+    }
+}
+
+/// Returns each step of each node with its instant. A flush has the instant of the step before it.
+fn in_order(parts: Vec<RunPart>) -> Vec<(Instant, NodeId, TapeSegment)> {
+    let mut inputs = Vec::new();
+    for part in parts {
+        let mut now = part.from;
+        for NodeSegment { node, segment, .. } in part.segments {
+            match segment {
+                TapeSegment::Began { at, .. } | TapeSegment::Ended { at } | TapeSegment::Down { at, .. } => {
+                    now = at.max(part.from);
+                    inputs.push((now, node, segment));
+                }
+                TapeSegment::Steps(steps) => inputs.extend(steps.into_iter().map(|step| {
+                    now = step.at().unwrap_or(now).max(now);
+                    (now, node, TapeSegment::Steps(vec![step]))
+                })),
+            }
+        }
+    }
+    inputs.sort_by_key(|input| input.0);
+    inputs
+}
