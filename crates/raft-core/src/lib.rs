@@ -18,11 +18,11 @@
 //! **Replication (§5.3).** Only the leader accepts commands. It appends each command to its log as an entry of its term, and
 //! sends the entry in AppendEntries, with the index and the term of the previous entry. A follower that does not have this
 //! previous entry refuses. The leader then retries from an earlier index, a whole term at a time, until the logs agree. From
-//! there on, the follower replaces its log with the leader's. So if two logs have an entry with the same index and term,
+//! there on, the follower replaces conflicting entries with the leader's. So if two logs have an entry with the same index and term,
 //! they are equal up to this entry.
 //!
 //! **Commitment (§5.3, §5.4.2).** An entry of the leader's own term is committed when it is durable on a majority, and all
-//! entries before it are committed with it. Every later leader has these entries, because one of its voters has them. A
+//! entries before it are committed with it. Every leader of a later term has them, because one of its voters has them. A
 //! leader never commits entries of older terms by counting copies (figure 8 shows why). It therefore starts its term with an
 //! entry without a command, a *no-op*, instead of waiting for a client. Followers learn the commit index from the next
 //! AppendEntries.
@@ -43,17 +43,18 @@
 //! # Extensions
 //!
 //! [`Raft::new`] switches on all [`Features`]; [`NodeSettings::features`] can switch them off. [`Raft::boot`] uses none of
-//! them. Most come from Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
+//! them. [`Feature::source`] tells which are FTQueue's own. Numbers without § refer to Ongaro's dissertation, *Consensus: Bridging Theory
+//! and Practice*.
 //!
 //! **Leaders that stay (9.6, 6.2, 4.2.3).** Before a node starts a term, it asks whether a majority would vote for it. Nodes that hear a
-//! leader refuse. So a node that was cut off deposes nobody. In return, a leader that hears no majority steps down. Election timeouts grow
-//! with the delays that a node measures.
+//! leader refuse. So a node that was cut off deposes nobody. In return, a leader that hears no majority steps down. FTQueue adds that election
+//! timeouts grow with the delays that a node measures.
 //!
-//! **Quiet commits.** A follower does not answer a heartbeat that only advances its commit index.
+//! **Quiet commits (FTQueue's own).** A follower does not answer a heartbeat that only advances its commit index.
 //!
 //! **Transfer (3.10).** [`Input::TransferLeadership`] makes another node leader without a timeout.
 //!
-//! **Members that change (chapter 4).** [`Input::ChangeMembers`] adds and removes any nodes at once; see [`Configuration`]. Boot a new
+//! **Members that change (§6, chapter 4).** [`Input::ChangeMembers`] adds and removes any nodes at once; see [`Configuration`]. Boot a new
 //! node with an empty disk and the same founders as the others.
 //!
 //! # How to drive it
@@ -129,6 +130,7 @@ mod recovered;
 mod rules;
 mod settings;
 mod snapshot;
+mod source;
 mod text;
 mod timing;
 mod view;
@@ -157,5 +159,6 @@ pub use recovered::Recovered;
 pub use rules::{Rule, Rules};
 pub use settings::NodeSettings;
 pub use snapshot::{Snapshot, SnapshotContents};
+pub use source::{Origin, Source};
 pub use timing::{TIMEOUT_MAX, Timing, TimingError, TimingWarning};
 pub use view::{Progress, Role, View};

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::NodeId;
+use crate::{NodeId, Source};
 
 /// The highest priority of a node.
 pub const PRIORITY_MAX: u8 = 100;
@@ -10,7 +10,7 @@ pub const PRIORITY_MAX: u8 = 100;
 pub const PRIORITY_DEFAULT: u8 = 50;
 
 macro_rules! features {
-    ($( $(#[doc = $doc:literal])+ $field:ident, $variant:ident; )+) => {
+    ($( $(#[doc = $doc:literal])+ $field:ident, $variant:ident, $source:ident; )+) => {
         /// The extensions of the paper's Raft that a node uses; by default all. Unlike a [`crate::Rule`], each can be off in a correct
         /// cluster.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +27,11 @@ macro_rules! features {
             /// Returns the name of the feature in commands and files.
             pub fn name(self) -> &'static str {
                 match self { $( Feature::$variant => stringify!($field), )+ }
+            }
+
+            /// Returns the place that describes the feature.
+            pub fn source(self) -> Source {
+                match self { $( Feature::$variant => Source::$source, )+ }
             }
         }
 
@@ -56,23 +61,23 @@ macro_rules! features {
 features! {
     /// A node starts a new term only if a majority says that it would vote for it (dissertation 9.6). Without this, a node that was cut
     /// off deposes the leader when it comes back.
-    pre_vote, PreVote;
+    pre_vote, PreVote, PreVote;
     /// A leader that hears no majority for an election timeout steps down (dissertation 6.2), and a node that hears a leader gives no
-    /// vote (4.2.3). Without this, a leader that receives nothing prevents every election.
-    check_quorum, CheckQuorum;
+    /// vote (§6). Without this, a leader that receives nothing prevents every election.
+    check_quorum, CheckQuorum, CheckQuorum;
     /// Election timeouts grow with the delays that the node measures, at most tenfold. Without this, slow disks or a busy machine can
     /// leave the cluster without a leader.
-    stretch_timeouts, StretchTimeouts;
-    /// A leader whose disk stalls transfers its leadership (dissertation 3.10).
-    leave_stalled_disk, LeaveStalledDisk;
-    /// The members can change (dissertation, chapter 4). Without this, the node refuses changes and ignores nodes that are not members.
-    change_members, ChangeMembers;
+    stretch_timeouts, StretchTimeouts, FtQueue;
+    /// A leader whose disk stalls transfers its leadership.
+    leave_stalled_disk, LeaveStalledDisk, FtQueue;
+    /// The members can change (§6). Without this, the node refuses changes and ignores nodes that are not members.
+    change_members, ChangeMembers, Members;
     /// A node that may have lost its disk acts as a learner until it has caught up; see [`EmptyDisk`]. Without this, it votes at once, and
     /// a lost disk can lose committed entries.
-    rejoin_as_learner, RejoinAsLearner;
+    rejoin_as_learner, RejoinAsLearner, FtQueue;
     /// A follower does not answer a heartbeat that only advances its commit index. Without this, it answers every append, and a single
     /// command costs four messages for each follower instead of three.
-    quiet_commit, QuietCommit;
+    quiet_commit, QuietCommit, FtQueue;
 }
 
 /// The choices of a node beside its [`crate::Config`], for [`crate::Raft::boot_with`] and [`crate::Raft::set_options`].

@@ -3,7 +3,7 @@
 use node::codec;
 use node::protocol::{MessageId, MessageSummary};
 use page_protocol::Explanation;
-use raft_core::{Instant, LogIndex, NodeId, Rule};
+use raft_core::{Instant, LogIndex, NodeId, Origin, Rule, Source};
 use serde::{Deserialize, Serialize};
 
 use crate::Sentence;
@@ -67,24 +67,40 @@ pub struct WhyCard {
 }
 
 /// A rule of Raft, as one node has applied it in one step.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RuleUse {
     /// What the node does, such as `Node 1 gives its vote to Node 5.`
     pub outcome: String,
     /// Whether the node refuses or waits. With all rules on, it does so exactly if a check fails.
     pub is_refusal: bool,
-    /// The rule in plain words.
+    /// The rule in plain words. It is about nodes that follow all rules, and all other texts here are about this run.
     pub rule: String,
-    /// Its place in the paper or the dissertation.
-    pub paper: String,
+    /// The place that states it.
+    pub source: Source,
     /// Its conditions.
     pub checks: Vec<Check>,
     /// The lines of Rust that carry it out.
     pub code: Vec<Code>,
     /// The switch that takes it away, if it has one.
     pub switch: Option<Rule>,
-    /// Whether the node follows all rules. Otherwise it may act against a check.
-    pub has_all_rules: bool,
+    /// The rules that the node does not follow. Without one, it may act against a check.
+    pub rules_off: Vec<Rule>,
+}
+
+impl RuleUse {
+    /// Returns the words that set the rule apart from the statements about this run.
+    pub fn scope(&self) -> &'static str {
+        match self.source.origin() {
+            Origin::Paper | Origin::Dissertation | Origin::Errata => "In Raft:",
+            Origin::FtQueue => "In FTQueue:",
+        }
+    }
+
+    /// Returns a warning that the rule's words need not describe this run, if the node lacks a rule.
+    pub fn reservation(&self) -> Option<String> {
+        let off = trace::rules::titles(&self.rules_off);
+        (!off.is_empty()).then(|| format!("That need not hold here: this node runs without {off}."))
+    }
 }
 
 /// One condition of a rule.
@@ -125,8 +141,8 @@ pub struct CodeValue {
 /// The inside of a message.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MessageCard {
-    /// Its place in the paper or the dissertation.
-    pub paper: String,
+    /// The place that describes it.
+    pub source: Source,
     /// Its fields.
     pub fields: Vec<Field>,
     /// Whether it has arrived. Then `effects` are those of the run, and otherwise those on a copy of the receiver.
@@ -146,6 +162,8 @@ pub struct Field {
     pub value: String,
     /// What the value means.
     pub meaning: String,
+    /// Its source, if that is not the source of its card.
+    pub own_source: Option<Source>,
     /// The entries that it names.
     pub cells: Vec<LogCell>,
     /// The question that explains the value in the sender.

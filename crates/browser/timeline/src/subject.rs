@@ -2,7 +2,6 @@
 
 use node::protocol::MessageSummary;
 use raft_core::{Instant, LogIndex, NodeId, Role};
-use trace::rules::source;
 use trace::{NonVoter, seconds};
 
 use crate::event_index::{ChangeStep, ClientOperation, Fault, Flight, FlightEnd, Mark, MarkKind, Span};
@@ -85,7 +84,7 @@ impl Subject {
     /// Returns its meaning, with the section of the paper. The nodes' own reasons are added by the recorder.
     pub fn meaning(&self) -> Option<String> {
         Some(match self {
-            Subject::Flight(flight) => format!("{} ({})", meaning(&flight.summary), source(paper(&flight.summary))),
+            Subject::Flight(flight) => format!("{} ({})", meaning(&flight.summary), flight.summary.source()),
             Subject::Mark(mark) => explained(mark.kind).to_owned(),
             Subject::Span(_, span) => span
                 .non_voter
@@ -199,9 +198,7 @@ fn explained(kind: MarkKind) -> &'static str {
             "The log differed from the leader's, which wins. None of these entries was committed (Raft §5.3)"
         }
         MarkKind::Configured { step, .. } => match step {
-            ChangeStep::Plan => {
-                "The old voters still decide alone. New members catch up as learners (dissertation 4.2.1)"
-            }
+            ChangeStep::Plan => "The old voters still decide alone. New members catch up as learners (Raft §6)",
             ChangeStep::Joint => "Each decision needs a majority of the old voters and one of the new voters (Raft §6)",
             ChangeStep::Final => "A node uses the last configuration in its log, committed or not (Raft §6)",
             ChangeStep::Undone => "The node removed the entry of the later configuration from its log (Raft §6)",
@@ -209,9 +206,7 @@ fn explained(kind: MarkKind) -> &'static str {
         MarkKind::LostMajority { .. } => {
             "The leader cannot commit, so it lets its clients and followers look for another (dissertation 6.2)"
         }
-        MarkKind::Resigned => {
-            "The leader leads until the configuration without its vote is committed (dissertation 4.2.2)"
-        }
+        MarkKind::Resigned => "The leader leads until the configuration without its vote is committed (Raft §6)",
         MarkKind::Transfers { .. } => {
             "The leader brings its successor up to date, and asks it to start an election (dissertation 3.10)"
         }
@@ -219,19 +214,17 @@ fn explained(kind: MarkKind) -> &'static str {
             "A transfer needs another voter that wins before the deadline (dissertation 3.10)"
         }
         MarkKind::Stretched { .. } => {
-            "Election timeouts must be well above the flushes and round trips that the node measures (Raft §5.6)"
+            "The node keeps its timeouts well above the flushes and round trips that it measures (added by FTQueue)"
         }
-        MarkKind::Rejoined => "The node has every entry that it can have acknowledged before (dissertation 3.8)",
+        MarkKind::Rejoined => "The node has every entry that it can have acknowledged before (added by FTQueue)",
     }
 }
 
 fn non_voter_meaning(non_voter: NonVoter) -> &'static str {
     match non_voter {
-        NonVoter::Learner => {
-            "A learner receives the log. It counts in no majority, and starts no election (dissertation 4.2.1)"
-        }
+        NonVoter::Learner => "A learner receives the log. It counts in no majority, and starts no election (Raft §6)",
         NonVoter::Rejoining => {
-            "The node may have lost its disk. It acts as a learner until it has caught up (dissertation 3.8)"
+            "The node may have lost its disk. It acts as a learner until it has caught up (added by FTQueue)"
         }
         NonVoter::Outside => "The node runs, but is not a member: it has not joined yet, or was removed (Raft §6)",
     }
@@ -274,18 +267,5 @@ fn meaning(summary: &MessageSummary) -> &'static str {
             "The follower needs entries that the leader no longer has, so it receives a snapshot instead"
         }
         MessageSummary::SnapshotReceived { .. } => "The follower reports how much of the snapshot it has",
-    }
-}
-
-fn paper(summary: &MessageSummary) -> &'static str {
-    match summary {
-        MessageSummary::RequestVote { .. } | MessageSummary::Vote { .. } => "§5.2, §5.4.1",
-        MessageSummary::PreVote { .. } | MessageSummary::PreVoteAnswer { .. } => "dissertation 9.6",
-        MessageSummary::TimeoutNow { .. } => "dissertation 3.10",
-        MessageSummary::Rejoin { .. } | MessageSummary::RejoinAnswer { .. } => "dissertation 3.8",
-        MessageSummary::Heartbeat { .. } => "§5.2",
-        MessageSummary::Append { .. } | MessageSummary::Matched { .. } | MessageSummary::Refused { .. } => "§5.3",
-        MessageSummary::StaleTerm { .. } => "§5.1",
-        MessageSummary::Snapshot { .. } | MessageSummary::SnapshotReceived { .. } => "§7, figure 13",
     }
 }

@@ -44,9 +44,9 @@ pub(crate) fn with_faults(help: &str) -> String {
 pub(crate) fn rules() -> String {
     let lines = Rule::ALL
         .iter()
-        .map(|rule| described(&format!("{} ({})", rule.name(), rule.paper()), rule.meaning()));
+        .map(|rule| described(&format!("{} ({})", rule.name(), rule.source()), rule.meaning()));
     format!(
-        "Rules, with their places in the Raft paper or in Ongaro's dissertation:\n{}\nExample:\n  ftq ablations --rule vote_once",
+        "Rules, with their sources (the Raft paper, Ongaro's dissertation, its errata, or FTQueue):\n{}\nExample:\n  ftq ablations --rule vote_once",
         String::from_iter(lines)
     )
 }

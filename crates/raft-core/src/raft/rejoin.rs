@@ -1,4 +1,5 @@
-//! Brings back a node that has lost its disk, and with it the votes and acknowledgements that it gave (dissertation 3.8).
+//! Brings back a node that has lost its disk, and with it the votes and acknowledgements that it gave.
+//! This is an addition of FTQueue: in the dissertation (3.8), such a node must join under a new identity.
 //!
 //! Such a node acts as a learner. It stores [`NodeId::NOBODY`] as its vote, so it still knows that after a restart.
 //!

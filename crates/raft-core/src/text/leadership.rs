@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use crate::{Delay, LeadershipEvent, TransferReason};
+use crate::{Delay, LeadershipEvent, Source, TransferReason};
 
 impl Display for LeadershipEvent {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
@@ -58,15 +58,16 @@ impl Display for TransferReason {
 }
 
 impl LeadershipEvent {
-    pub(super) fn paper(&self) -> &'static str {
+    pub(super) fn source(&self) -> Source {
         match self {
-            LeadershipEvent::PreVoteAnswered { .. } | LeadershipEvent::PreVoteCounted { .. } => "dissertation 9.6",
-            LeadershipEvent::TimeoutsStretched { .. } | LeadershipEvent::WokeLate { .. } => "§5.6",
+            LeadershipEvent::PreVoteAnswered { .. } | LeadershipEvent::PreVoteCounted { .. } => Source::PreVote,
             LeadershipEvent::TransferStarted { .. }
             | LeadershipEvent::AskedToLead { .. }
             | LeadershipEvent::TransferSucceeded { .. }
-            | LeadershipEvent::TransferFailed(_) => "dissertation 3.10",
-            LeadershipEvent::HeartbeatUnanswered => "not in the paper",
+            | LeadershipEvent::TransferFailed(_) => Source::Transfer,
+            LeadershipEvent::TimeoutsStretched { .. }
+            | LeadershipEvent::WokeLate { .. }
+            | LeadershipEvent::HeartbeatUnanswered => Source::FtQueue,
         }
     }
 }

@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use crate::{
     ADDRESS_BYTES_MAX, Change, ChangeHold, Configuration, MEMBERS_MAX, MembershipEvent, NodeId, Refusal, RejoinEnd,
-    Standing,
+    Source, Standing,
 };
 
 /// Returns `1 2 5`, or a dash for no node.
@@ -137,15 +137,17 @@ impl Display for MembershipEvent {
 }
 
 impl MembershipEvent {
-    pub(super) fn paper(&self) -> &'static str {
+    pub(super) fn source(&self) -> Source {
         match self {
-            MembershipEvent::ConfigurationAdopted { .. } => "§6, figure 11",
-            MembershipEvent::ChangeHeld(ChangeHold::CatchingUp(_)) | MembershipEvent::StayedOut => "dissertation 4.2.1",
-            MembershipEvent::ChangeHeld(_) | MembershipEvent::ChangeRefused(_) => "dissertation 4.1",
-            MembershipEvent::RejoinStarted
+            MembershipEvent::ConfigurationAdopted { .. } => Source::Configurations,
+            MembershipEvent::ChangeHeld(ChangeHold::CatchingUp(_)) | MembershipEvent::StayedOut => Source::Members,
+            MembershipEvent::ChangeHeld(ChangeHold::NoCommitInTerm) => Source::Errata,
+            MembershipEvent::ChangeHeld(ChangeHold::InProgress) => Source::MemberSafety,
+            MembershipEvent::ChangeRefused(_)
+            | MembershipEvent::RejoinStarted
             | MembershipEvent::RejoinAdmitted { .. }
             | MembershipEvent::RejoinWithoutLeader
-            | MembershipEvent::RejoinEnded(_) => "dissertation 3.8",
+            | MembershipEvent::RejoinEnded(_) => Source::FtQueue,
         }
     }
 }

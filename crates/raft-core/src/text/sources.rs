@@ -1,53 +1,62 @@
-//! The place in the paper or the dissertation that explains each event.
+//! The source of each event.
 
-use crate::{AppendRefusal, CommitHold, Event, FollowReason, IgnoreReason, VoteRefusal};
+use crate::{AppendRefusal, CommitHold, Event, FollowReason, IgnoreReason, Source, VoteRefusal};
 
 impl Event {
-    /// Returns the section or figure that explains the event, in the paper by Ongaro and Ousterhout, *In Search of an
-    /// Understandable Consensus Algorithm* (extended version), or in Ongaro's dissertation. Returns `not in the paper` for an
-    /// addition of FTQueue.
+    /// Returns the [`Source::place`] of the event.
     pub fn paper(&self) -> &'static str {
+        self.source().place()
+    }
+
+    /// Returns the place that explains the event.
+    pub fn source(&self) -> Source {
         match self {
-            Event::Leadership(event) => event.paper(),
-            Event::Membership(event) => event.paper(),
-            Event::BecamePreCandidate { .. } => "dissertation 9.6",
-            Event::BecameFollower { reason: FollowReason::NoMajority { .. }, .. } => "dissertation 6.2",
-            Event::BecameFollower { reason: FollowReason::Removed | FollowReason::RemovedEarly, .. } => {
-                "dissertation 4.2.2"
+            Event::Leadership(event) => event.source(),
+            Event::Membership(event) => event.source(),
+            Event::BecamePreCandidate { .. } => Source::PreVote,
+            Event::BecameFollower { reason: FollowReason::NoMajority { .. }, .. } => Source::CheckQuorum,
+            Event::BecameFollower { reason: FollowReason::Removed, .. } => Source::Members,
+            Event::VoteRefused { reason: VoteRefusal::HearsLeader { .. }, .. } => Source::Members,
+            Event::BecameFollower {
+                reason: FollowReason::SkippedTerm | FollowReason::Rejoins | FollowReason::RemovedEarly,
+                ..
             }
-            Event::VoteRefused { reason: VoteRefusal::HearsLeader { .. }, .. } => "dissertation 4.2.3",
-            Event::BecameFollower { reason: FollowReason::SkippedTerm, .. }
-            | Event::VoteRefused { reason: VoteRefusal::Rejoining, .. } => "dissertation 3.8",
-            Event::ElectionTimerSet { .. } | Event::ElectionTimedOut { .. } => "§5.2",
-            Event::ElectionPutOff { .. } | Event::WriteOutlastedTimeout { .. } => "§5.6",
-            Event::BecameFollower { reason: FollowReason::NewerTerm { .. }, .. } => "§5.1",
-            Event::BecameFollower { .. } | Event::BecameCandidate { .. } | Event::BecameLeader { .. } => {
-                "§5.2, figure 4"
+            | Event::VoteRefused { reason: VoteRefusal::Rejoining, .. } => Source::FtQueue,
+            Event::ElectionTimerSet { .. } | Event::ElectionTimedOut { .. } => Source::Elections,
+            Event::BecameFollower { reason: FollowReason::Voted, .. } => Source::PreVote,
+            Event::WriteOutlastedTimeout { .. } => Source::Timing,
+            Event::ElectionPutOff { .. } | Event::SnapshotTooLarge { .. } | Event::PersistStale { .. } => {
+                Source::FtQueue
             }
-            Event::VoteGranted { .. } => "§5.2, §5.4.1",
-            Event::VoteRefused { reason: VoteRefusal::LogBehind { .. }, .. } => "§5.4.1",
-            Event::VoteRefused { reason: VoteRefusal::StaleTerm { .. }, .. } => "§5.1",
-            Event::VoteRefused { .. } | Event::VoteCounted { .. } => "§5.2",
-            Event::AppendRefused { reason: AppendRefusal::StaleTerm { .. }, .. } => "§5.1",
-            Event::Appended { .. } | Event::Matched { .. } => "§5.3",
-            Event::Truncated { .. } | Event::AppendRefused { .. } | Event::Backtracked { .. } => "§5.3, figure 7",
-            Event::CommitHeld { reason: CommitHold::OlderTerm { .. }, .. } => "§5.4.2, figure 8",
-            Event::CommitAdvanced { .. } | Event::CommitHeld { .. } => "§5.3, §5.4.2",
-            Event::Applied { .. } => "§5.3, figure 2",
-            Event::SnapshotTaken { .. } | Event::SnapshotTooLarge { .. } | Event::Compacted { .. } => "§7, figure 12",
-            Event::SnapshotNeeded { .. } | Event::SnapshotInstalled { .. } => "§7, figure 13",
-            Event::PersistRequested { .. } | Event::PersistCompleted { .. } | Event::PersistStale { .. } => "figure 2",
-            Event::ReadStarted { .. } | Event::ReadConfirmed { .. } => "§8",
-            Event::Ignored { reason: IgnoreReason::StaleTerm { .. }, .. } => "§5.1",
+            Event::BecameFollower { reason: FollowReason::NewerTerm { .. }, .. } => Source::Terms,
+            Event::BecameFollower { .. } | Event::BecameCandidate { .. } | Event::BecameLeader { .. } => Source::Roles,
+            Event::VoteGranted { .. } => Source::Votes,
+            Event::VoteRefused { reason: VoteRefusal::LogBehind { .. }, .. } => Source::ElectionRestriction,
+            Event::VoteRefused { reason: VoteRefusal::StaleTerm { .. }, .. } => Source::Terms,
+            Event::VoteRefused { .. } | Event::VoteCounted { .. } => Source::Elections,
+            Event::AppendRefused { reason: AppendRefusal::StaleTerm { .. }, .. } => Source::Terms,
+            Event::Appended { .. } | Event::Matched { .. } => Source::Replication,
+            Event::Truncated { .. } | Event::AppendRefused { .. } | Event::Backtracked { .. } => Source::Repair,
+            Event::CommitHeld { reason: CommitHold::OlderTerm { .. }, .. } => Source::EarlierTerms,
+            Event::CommitAdvanced { .. } | Event::CommitHeld { .. } => Source::Commits,
+            Event::Applied { .. } => Source::AppendEntries,
+            Event::SnapshotTaken { .. } | Event::Compacted { .. } => Source::Snapshots,
+            Event::SnapshotNeeded { .. } | Event::SnapshotInstalled { .. } => Source::InstallSnapshot,
+            Event::PersistRequested { .. } | Event::PersistCompleted { .. } => Source::Summary,
+            Event::ReadStarted { .. } | Event::ReadConfirmed { .. } => Source::Clients,
+            Event::Ignored { reason: IgnoreReason::StaleTerm { .. }, .. } => Source::Terms,
             Event::Ignored {
                 reason:
                     IgnoreReason::Malformed { .. }
+                    | IgnoreReason::NotAMember
+                    | IgnoreReason::ContradictsCommitted { .. }
+                    | IgnoreReason::SecondLeader { .. }
                     | IgnoreReason::UnreadableSnapshot
                     | IgnoreReason::UnknownWrite { .. }
                     | IgnoreReason::RepeatedWrite { .. },
                 ..
-            } => "not in the paper",
-            Event::Ignored { .. } => "figure 2",
+            } => Source::FtQueue,
+            Event::Ignored { .. } => Source::Summary,
         }
     }
 }

@@ -14,7 +14,8 @@ const HEAD: &str = "\
 
 These are the rules of figures 2 and 13 of the [Raft paper](https://raft.github.io/raft.pdf), and of chapters 3, 4, 6 and
 9 of [Ongaro's dissertation](https://github.com/ongardie/dissertation). In the column *source*, a word such as
-*leaders* names a part of figure 2, and a number such as 3.8 a section of the dissertation. A *switch* turns the rule off, so that
+*leaders* names a part of figure 2, §6 a section of the paper, and 3.8 one of the dissertation. *FTQueue* marks our additions.
+A *switch* turns the rule off, so that
 you can watch what it prevents: `ftq fuzz --seeds 0..100 --ablate persist_vote`.
 
 Most tests are [scripts](../../crates/raft-core/tests/scripts). This command writes the page:

@@ -108,7 +108,7 @@ fn changes_and_the_events_of_extensions_have_words() {
     assert_eq!(Standing::Outside.to_string(), "not a member");
     assert_eq!(
         Event::Membership(MembershipEvent::RejoinStarted).paper(),
-        "dissertation 3.8"
+        "not in the paper"
     );
     let asked = LeadershipEvent::AskedToLead { leader: NodeId(1) };
     assert_eq!(Event::Leadership(asked).paper(), "dissertation 3.10");

@@ -51,7 +51,7 @@ pub enum Guarantee {
     /// A node uses the last configuration of its log (§6).
     MembersFollowLog,
     /// A leader appends a configuration only after it has committed the previous one, and an entry of its own term
-    /// (dissertation 4.1).
+    /// (dissertation 4.1, and its errata).
     OneChangeAtATime,
     /// A node that has all rules takes no step that a rule forbids.
     StepsFollowRules,

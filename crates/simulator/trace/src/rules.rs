@@ -104,13 +104,3 @@ pub(crate) fn describe_features(features: Features) -> String {
         format!("run without {}", off.join(", "))
     }
 }
-
-/// Returns a place in the paper or the dissertation as texts cite it: `Raft §5.2`, `dissertation 9.6`, or
-/// `not in the paper`.
-pub fn source(place: &str) -> String {
-    if place.starts_with("dissertation") || place == "not in the paper" {
-        place.to_owned()
-    } else {
-        format!("Raft {place}")
-    }
-}

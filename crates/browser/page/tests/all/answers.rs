@@ -206,7 +206,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         C::NothingLost { leader, .. } => {
             let whole = format!("{leader} has every committed entry.");
             Expected {
-                outcome: whole.clone(),
+                outcome: format!("{leader} has every committed write."),
                 ..event("Why is nothing lost?".to_owned(), &[&whole])
             }
         }

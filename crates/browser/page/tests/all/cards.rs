@@ -35,11 +35,15 @@ fn root() -> PathBuf {
 }
 
 fn run_with_faults(seed: u64) -> (Tab, ToldRun) {
+    told_run(&with_faults(seed))
+}
+
+pub(crate) fn told_run(scenario: &sim::Scenario) -> (Tab, ToldRun) {
     let mut tab = Tab::new();
     tab.send(ToRecorder::Do(Request::SendStories(true)));
     tab.send(ToRecorder::OpenFile {
         name: "seed.ftq".to_owned(),
-        bytes: sim::file::write(&with_faults(seed)).unwrap(),
+        bytes: sim::file::write(scenario).unwrap(),
     });
     let told = codec::decode(&tab.story.take().unwrap()).unwrap();
     (tab, told)
@@ -59,7 +63,7 @@ fn each_step(name: &str, mut look: impl FnMut(&mut Tab, ToldRun)) {
     }
 }
 
-fn sentences(told: &ToldRun) -> impl Iterator<Item = &Sentence> {
+pub(crate) fn sentences(told: &ToldRun) -> impl Iterator<Item = &Sentence> {
     told.episodes.iter().flat_map(|episode| &episode.sentences)
 }
 
@@ -68,11 +72,11 @@ fn card(tab: &mut Tab, question: Option<String>, sentence: Option<&Sentence>) ->
     codec::decode(&tab.card(&CardRequest::Why { question, sentence }).unwrap()).unwrap()
 }
 
-fn rules(tab: &mut Tab, question: Option<String>, sentence: Option<&Sentence>) -> Vec<RuleUse> {
+pub(crate) fn rules(tab: &mut Tab, question: Option<String>, sentence: Option<&Sentence>) -> Vec<RuleUse> {
     card(tab, question, sentence).rules
 }
 
-fn message_card(tab: &mut Tab, flight: &Flight, at: Instant) -> MessageCard {
+pub(crate) fn message_card(tab: &mut Tab, flight: &Flight, at: Instant) -> MessageCard {
     look_at(tab, at);
     codec::decode(&tab.card(&CardRequest::Message(flight.into())).unwrap()).unwrap()
 }
@@ -106,12 +110,10 @@ impl Review {
 
     fn rule(&mut self, rule: &RuleUse) {
         let fails = rule.checks.iter().any(|check| !check.holds);
-        self.require(fails == rule.is_refusal || !rule.has_all_rules, || {
+        self.require(fails == rule.is_refusal || !rule.rules_off.is_empty(), || {
             format!("the checks contradict {rule:?}")
         });
-        self.require(!rule.code.is_empty() && !rule.paper.is_empty(), || {
-            format!("no source for {rule:?}")
-        });
+        self.require(!rule.code.is_empty(), || format!("no code for {rule:?}"));
         for check in &rule.checks {
             self.require(check.values.is_empty() == check.question.is_empty(), || {
                 format!("{check:?} cannot be asked")
@@ -168,7 +170,7 @@ impl Review {
                 "commit-term" => value("term") != value("self.hard_state.term"),
                 _ => continue,
             };
-            self.require(refuses == rule.is_refusal || !rule.has_all_rules, || {
+            self.require(refuses == rule.is_refusal || !rule.rules_off.is_empty(), || {
                 format!("the code contradicts {rule:?}")
             });
         }
@@ -380,7 +382,7 @@ fn figure_8_is_counted_to_a_majority_and_held_by_the_term() {
         let question = why::of_entry(leader, index);
         let rule = rules(tab, Some(question), None).remove(0);
         assert_eq!(
-            (&*rule.paper, &*rule.code[0].name, drawn.is_decided),
+            (rule.source.place(), &*rule.code[0].name, drawn.is_decided),
             ("§5.4.2, figure 8", "commit-term", false)
         );
         assert_eq!(

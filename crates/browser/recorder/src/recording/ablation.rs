@@ -109,7 +109,7 @@ impl Run {
             ([rule], _) | (_, Some([rule])) => format!(
                 "The rule “{}” ({}) would have prevented this violation.",
                 title(*rule),
-                rules::source(rule.paper())
+                rule.source()
             ),
             (_, None) => format!(
                 "The nodes ran without {}. The run is being repeated to find the rule that matters.",

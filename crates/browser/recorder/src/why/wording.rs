@@ -150,7 +150,7 @@ impl Display for Claim {
             }
             Claim::HadGoodLog(leader, term) => write!(
                 f,
-                "Each committed entry is on a majority. In {term}, none of these would have voted for {leader} if it lacked one."
+                "In Raft, {leader} can win {term} only if it has every entry that an earlier term has committed."
             ),
             Claim::Inherited(leader, index) => write!(
                 f,
@@ -186,10 +186,7 @@ impl Display for Claim {
                 write!(f, "A message of {leader} told {node} that entry {index} is committed.")
             }
             Claim::KnewCommit(node, index) => {
-                write!(
-                    f,
-                    "{node} knew before its crash that entry {index} is committed. That stays true."
-                )
+                write!(f, "{node} knew before its crash that entry {index} is committed.")
             }
             Claim::KnowsNoCommit(node) => {
                 write!(
@@ -355,7 +352,10 @@ impl Display for Claim {
             Claim::Received(node) => write!(f, "{node} got a request of the client, and did not answer it."),
             Claim::Replied(node, reply) => write_reply(f, *node, *reply),
             Claim::ConfirmsRead(leader) => {
-                write!(f, "{leader} answers only when a majority confirms that it still leads.")
+                write!(
+                    f,
+                    "In Raft, {leader} answers only when a majority confirms that it still leads."
+                )
             }
             Claim::ReachedNobody => f.write_str("No running node has got the request yet."),
             Claim::Held(entries, calls) => {

@@ -2,7 +2,7 @@
 
 use ftqueue::Operation;
 use netem::Fate;
-use raft_core::{Event, IgnoreReason, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Term};
+use raft_core::{Event, IgnoreReason, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Source, Term};
 use serde::{Deserialize, Serialize};
 
 use super::{AdminRequest, Reply, Report, RequestId};
@@ -328,6 +328,21 @@ pub enum MessageSummary {
 }
 
 impl MessageSummary {
+    /// Returns the place that describes the message.
+    pub fn source(&self) -> Source {
+        use MessageSummary as M;
+        match self {
+            M::RequestVote { .. } | M::Vote { .. } => Source::RequestVote,
+            M::Heartbeat { .. } | M::Append { .. } | M::Matched { .. } | M::Refused { .. } | M::StaleTerm { .. } => {
+                Source::AppendEntries
+            }
+            M::Snapshot { .. } | M::SnapshotReceived { .. } => Source::InstallSnapshot,
+            M::PreVote { .. } | M::PreVoteAnswer { .. } => Source::PreVote,
+            M::TimeoutNow { .. } => Source::Transfer,
+            M::Rejoin { .. } | M::RejoinAnswer { .. } => Source::FtQueue,
+        }
+    }
+
     /// Returns the sender's term.
     pub fn term(&self) -> Term {
         match *self {

@@ -1,4 +1,4 @@
-//! The length of election timeouts: stretched by the delays that a node measures (§5.6), and staggered by priority.
+//! The length of election timeouts: stretched by the delays that a node measures, and staggered by priority. Both are FTQueue's own.
 //!
 //! The factor grows at once and falls slowly, because a machine that was busy a moment ago will be busy again.
 

@@ -36,7 +36,7 @@ pub struct WrongStep {
 
 impl fmt::Display for WrongStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (title, source) = (trace::rules::title(self.rule), trace::rules::source(self.rule.paper()));
+        let (title, source) = (trace::rules::title(self.rule), self.rule.source());
         write!(
             f,
             "The step at {} breaks the rule “{title}” ({source}): {}.",

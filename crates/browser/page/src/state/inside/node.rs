@@ -240,6 +240,7 @@ pub fn recovered(found: &Recovery) -> String {
 /// Returns a field. `asked` is the word for it in a question of *Why?*.
 fn field(id: NodeId, name: &str, value: String, meaning: &str, asked: &str) -> Field {
     Field {
+        own_source: None,
         name: name.to_owned(),
         value,
         meaning: meaning.to_owned(),

@@ -40,7 +40,7 @@ pub(super) fn body(sent: SentMessage) -> AnyView {
     };
     view! {
         <p class="answer-refusal" role="status">{text(move |_| current(refusal))}</p>
-        <p><small>{text(move |_| current(card).as_ref().map(|card| card.paper.clone()).unwrap_or_default())}</small></p>
+        <p><small>{text(move |_| current(card).as_ref().map(|card| card.source.to_string()).unwrap_or_default())}</small></p>
         {parts::fields(fields)}{effects}
     }
     .into_any()

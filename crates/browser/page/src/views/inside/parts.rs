@@ -96,7 +96,14 @@ pub(super) fn fields(all: Memo<Vec<Field>>) -> AnyView {
                     .map(|it| it.cells.clone())
                     .unwrap_or_default()
             });
-            let content = view! { <code>{name}</code>{value(says(|it| &it.value), says(|it| &it.question))}<span>{says(|it| &it.meaning)}</span> };
+            let source: Text = Box::new(move || {
+                let source = current(all).get(position).and_then(|it| it.own_source);
+                source.map(|source| source.to_string()).unwrap_or_default()
+            });
+            let content = view! {
+                <code>{name}</code>{value(says(|it| &it.value), says(|it| &it.question))}
+                <span><span>{says(|it| &it.meaning)}</span>" "<i>{source}</i></span>
+            };
             row("", cells, content.into_any())
         })
     };

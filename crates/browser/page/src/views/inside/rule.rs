@@ -20,11 +20,15 @@ pub(super) fn in_short(rule: RuleUse) -> AnyView {
 }
 
 fn words(rule: &RuleUse) -> AnyView {
-    view! { <p><span>{rule.rule.clone()}</span>" "<small>{rule.paper.clone()}</small></p> }.into_any()
+    view! {
+        <p class="in-general"><b>{rule.scope()}</b>" "<span>{rule.rule.clone()}</span>" "<small>{rule.source.to_string()}</small></p>
+        {rule.reservation().map(|text| view! { <p class="bad">{text}</p> })}
+    }
+    .into_any()
 }
 
 fn checks(rule: &RuleUse) -> AnyView {
-    let is_overruled = !rule.has_all_rules && !rule.is_refusal && rule.checks.iter().any(|check| !check.holds);
+    let is_overruled = !rule.rules_off.is_empty() && !rule.is_refusal && rule.checks.iter().any(|check| !check.holds);
     let row = |Check {
                    holds,
                    text,

@@ -1,71 +1,80 @@
 //! The list of guarantees behind the verdict.
 
 use leptos::prelude::*;
+use raft_core::Source;
 use trace::Guarantee;
 
 use crate::state::panel::Panel;
 use crate::views::common::dialog::{GUARANTEES as DIALOG, close};
 use crate::views::common::widgets::{act, panel_text};
 
-/// Each guarantee that the page checks, with its meaning and the section of the Raft paper.
-const GUARANTEES: [(Guarantee, &str, &str); 13] = [
-    (Guarantee::ElectionSafety, "A term has at most one leader.", "figure 3"),
+/// Each guarantee that the page checks, with its meaning and its source.
+const GUARANTEES: [(Guarantee, &str, Source); 13] = [
+    (
+        Guarantee::ElectionSafety,
+        "A term has at most one leader.",
+        Source::Properties,
+    ),
     (
         Guarantee::OneVoteATerm,
         "A node votes at most once in a term, even after a crash.",
-        "§5.2",
+        Source::Elections,
     ),
     (
         Guarantee::LeaderAppendOnly,
         "A leader only adds entries to its log.",
-        "figure 3",
+        Source::Properties,
     ),
     (
         Guarantee::LogMatching,
-        "Logs that agree on one entry agree on all entries before it.",
-        "figure 3",
+        "Logs with an entry of the same index and term are equal up to it.",
+        Source::Properties,
     ),
     (
         Guarantee::LeaderCompleteness,
-        "A leader has every entry that was ever committed.",
-        "figure 3",
+        "A leader has every entry that was committed in an earlier term.",
+        Source::Properties,
     ),
     (
         Guarantee::StateMachineSafety,
         "Two nodes never apply different entries at the same index.",
-        "figure 3",
+        Source::Properties,
     ),
     (
         Guarantee::CommittedIsDurable,
         "A committed entry is on the disks of a majority, and stays there.",
-        "§5.3",
+        Source::Replication,
     ),
     (
         Guarantee::AcknowledgedIsDurable,
         "A node writes to disk before it sends what depends on it.",
-        "figure 2",
+        Source::Summary,
     ),
     (
         Guarantee::RecoveredWhole,
         "A restarted node still has everything that it flushed.",
-        "figure 2",
+        Source::Summary,
     ),
     (
         Guarantee::Monotonic,
         "The term on a node's disk never decreases. Its commit index decreases only when it restarts.",
-        "§5.1",
+        Source::Summary,
     ),
     (
         Guarantee::AppliedOnce,
         "A write that a client sends again counts once.",
-        "§8",
+        Source::Clients,
     ),
     (
         Guarantee::Linearizable,
         "Clients are answered as by one queue that does one operation at a time.",
-        "§8",
+        Source::Clients,
     ),
-    (Guarantee::ItemsAccounted, "Every item comes out once, in order.", "§8"),
+    (
+        Guarantee::ItemsAccounted,
+        "Every item comes out once, in order.",
+        Source::FtQueue,
+    ),
 ];
 
 /// The dialog, closed.
@@ -95,8 +104,8 @@ pub(crate) fn Guarantees() -> impl IntoView {
             <h2 id="guarantees-title">"What is checked"</h2>
             <p>{panel_text(judged)}</p>
             <dl class="checked-guarantees">
-                {GUARANTEES.iter().map(|(guarantee, means, paper)| view! {
-                    <dt>{guarantee.name()}</dt><dd>{*means}" "<small>{*paper}</small></dd>
+                {GUARANTEES.iter().map(|(guarantee, means, source)| view! {
+                    <dt>{guarantee.name()}</dt><dd>{*means}" "<small>{source.to_string()}</small></dd>
                 }).collect_view()}
             </dl>
             <p class="hint">"The checkers see only what the nodes report, write and answer. They share no code with the nodes, and work while the cluster runs."</p>

@@ -71,7 +71,7 @@ fn switch(feature: Feature) -> impl IntoView {
     view! {
         <label class="row"><span>{feature_title(feature)}</span>
             <input type="checkbox" data-feature=feature.name() prop:checked=flag(move |model| model.options().features.has(feature)) on:change=changed />
-            <small>{purpose(feature)}</small>
+            <small><span>{purpose(feature)}</span>" "<i>{feature.source().to_string()}</i></small>
         </label>
     }
 }

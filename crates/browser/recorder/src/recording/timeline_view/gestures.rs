@@ -6,7 +6,6 @@ use raft_core::{Event, Instant, LogIndex, NodeId};
 use serde_json::json;
 use timeline::{MarkKind, Subject, Surface};
 use trace::RunEventKind;
-use trace::rules::source;
 use translation::{Catalogue, Translator};
 
 use super::control::TimelineAction;
@@ -165,7 +164,7 @@ impl Recording {
             RunEventKind::Reported {
                 node: decider,
                 event: NodeEvent::Raft(event),
-            } if *decider == node && reported.at == at => Some(format!("{node}: {event} ({})", source(event.paper()))),
+            } if *decider == node && reported.at == at => Some(format!("{node}: {event} ({})", event.source())),
             _ => None,
         });
         decided.take(SHOWN_MAX).collect()

@@ -3,7 +3,9 @@
 use std::fmt::Display;
 
 use ftqueue::{Command, shortened};
-use raft_core::{AppendEntries, AppendOutcome, InstallOutcome, LogIndex, Message, NodeId, Payload, ReadRound, Term};
+use raft_core::{
+    AppendEntries, AppendOutcome, InstallOutcome, LogIndex, Message, NodeId, Payload, ReadRound, Source, Term,
+};
 use story::cards::{Field, SentMessage};
 
 use crate::why::topic::Topic;
@@ -17,20 +19,18 @@ struct Fields {
     list: Vec<Field>,
 }
 
-/// Returns the place of a message in the paper, and its fields.
-pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> (&'static str, Vec<Field>) {
+/// Returns the fields of a message.
+pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> Vec<Field> {
     let (from, mut fields) = (sent.id.from, Fields { sent, list: Vec::new() });
     fields.add("term", &message.term().0, "the sender’s term", Topic::Term(from));
-    let paper = match message {
+    match message {
         Message::RequestVote(request) | Message::RequestVoteNow(request) => {
             fields.add("candidateId", &from.0, "the node that asks", Topic::Role(from));
             fields.log_end(request.last_log_index, request.last_log_term);
-            "§5.2, figure 2"
         }
         Message::PreVote(request) => {
             fields.add("candidateId", &from.0, "the node that asks", Topic::Role(from));
             fields.log_end(request.last_log_index, request.last_log_term);
-            "dissertation 9.6"
         }
         Message::RequestVoteReply(reply) => {
             fields.add(
@@ -39,7 +39,6 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> (&'static str
                 "whether the candidate has this vote",
                 Topic::Vote(from),
             );
-            "§5.2, figure 2"
         }
         Message::PreVoteReply(reply) => {
             fields.add(
@@ -48,16 +47,13 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> (&'static str
                 "whether it would get this vote",
                 Topic::Leads(sent.to),
             );
-            "dissertation 9.6"
         }
         Message::AppendEntries(append) => {
             fields.append(append);
-            "§5.3, figure 2"
         }
         Message::AppendEntriesReply(reply) => {
             fields.append_reply(reply.outcome);
             fields.read_round(reply.read_round);
-            "§5.3, figure 2"
         }
         Message::InstallSnapshot(part) => {
             let index = part.last_included_index;
@@ -85,20 +81,19 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> (&'static str
                 need(),
             );
             fields.add("done", &part.done, "whether this is the last part", need());
-            "§7, figure 13"
         }
         Message::InstallSnapshotReply(reply) => {
             let (index, is_installed) = (reply.last_included_index, reply.outcome == InstallOutcome::Installed);
             fields.entry(
                 "installed",
                 &is_installed,
-                "whether the whole snapshot is on its disk; not in the paper",
+                "whether it confirms the whole snapshot",
                 index,
                 &[from],
             );
-            "§7, figure 13"
+            fields.cite(Source::FtQueue);
         }
-        Message::TimeoutNow { .. } => "dissertation 3.10",
+        Message::TimeoutNow { .. } => {}
         Message::Rejoin(request) => {
             fields.add(
                 "needsAdmission",
@@ -106,7 +101,6 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> (&'static str
                 "whether the leader must stop counting the sender",
                 Topic::State(from),
             );
-            "not in the paper"
         }
         Message::RejoinReply(reply) => {
             fields.log_end(reply.last_log_index, reply.last_log_term);
@@ -119,10 +113,9 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> (&'static str
                     &[from],
                 );
             }
-            "not in the paper"
         }
-    };
-    (paper, fields.list)
+    }
+    fields.list
 }
 
 impl Fields {
@@ -131,9 +124,17 @@ impl Fields {
             name: name.to_owned(),
             value: value.to_string(),
             meaning: meaning.to_owned(),
+            own_source: None,
             cells: Vec::new(),
             question: format!("at instant {}, {topic}", self.sent.sent),
         })
+    }
+
+    /// Names the source of the last field, which the description of its message does not have.
+    fn cite(&mut self, source: Source) {
+        if let Some(field) = self.list.last_mut() {
+            field.own_source = Some(source);
+        }
     }
 
     /// Adds a field that names an entry in the logs of these nodes.
@@ -209,7 +210,7 @@ impl Fields {
         let field = self.add(
             "leaderCommit",
             &committed,
-            "the log is committed up to here",
+            "the sender has committed its log up to here",
             Topic::CommitIndex(from),
         );
         field
@@ -225,16 +226,17 @@ impl Fields {
                 self.add(
                     "success",
                     &true,
-                    "it had the previous entry",
+                    "it accepts the message",
                     Topic::Entry(from, match_index.max(LogIndex(1))),
                 );
                 self.entry(
                     "matchIndex",
                     &match_index,
-                    "on its disk up to here; not in the paper",
+                    "it confirms its log up to here",
                     match_index,
                     &[from],
                 );
+                self.cite(Source::Specification);
             }
             AppendOutcome::Conflict {
                 prev_log_index,
@@ -246,18 +248,20 @@ impl Fields {
                 self.entry(
                     "conflictIndex",
                     &conflict_index,
-                    "the leader should try again from here",
+                    "where to try again; FTQueue’s name for an optional hint",
                     conflict_index,
                     &both,
                 );
+                self.cite(Source::Replication);
                 if let Some(term) = conflict_term {
                     self.entry(
                         "conflictTerm",
                         &term.0,
-                        "the term that it has instead",
+                        "the term that it has instead; a part of that hint",
                         prev_log_index,
                         &[from],
                     );
+                    self.cite(Source::Replication);
                 }
             }
             AppendOutcome::StaleTerm => {
@@ -274,6 +278,7 @@ impl Fields {
                 "numbers the heartbeats that confirm a read",
                 Topic::Role(self.sent.id.from),
             );
+            self.cite(Source::FtQueue);
         }
     }
 }

@@ -63,10 +63,9 @@ pub(super) fn card(recording: &Recording, sent: SentMessage) -> Option<MessageCa
         },
         Some(_) => String::new(),
     };
-    let (paper, fields) = fields::of(sent, &message);
     Some(MessageCard {
-        paper: paper.to_owned(),
-        fields,
+        source: sent.summary.source(),
+        fields: fields::of(sent, &message),
         has_arrived,
         effects,
         remark,

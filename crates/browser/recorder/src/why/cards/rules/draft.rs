@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::fmt::Display;
 
-use raft_core::{LogIndex, NodeId, Rule, Rules, Term};
+use raft_core::{LogIndex, NodeId, Rule, Source, Term};
 use story::cards::{Check, Code, CodeValue, LogCell, RuleUse};
 use story::quorum::{Tally, Threshold};
 
@@ -21,13 +21,16 @@ pub(super) struct Draft {
 }
 
 impl Draft {
-    pub(super) fn new(core: &Core, outcome: String, rule: &str, paper: &str) -> Draft {
+    pub(super) fn new(core: &Core, outcome: String, rule: &str, source: Source) -> Draft {
         let rule = RuleUse {
             outcome,
             rule: rule.to_owned(),
-            paper: paper.to_owned(),
-            has_all_rules: core.config().rules == Rules::default(),
-            ..RuleUse::default()
+            source,
+            rules_off: core.config().rules.ablated(),
+            is_refusal: false,
+            checks: Vec::new(),
+            code: Vec::new(),
+            switch: None,
         };
         Draft {
             rule,
@@ -95,15 +98,19 @@ impl Draft {
         let values = compared(("term", theirs.0), ("currentTerm", ours.0));
         self.check(
             theirs >= ours,
-            ["The sender’s term is not over.", "The sender’s term is over."],
+            [
+                "The sender’s term is not older than its own.",
+                "The sender’s term is older than its own.",
+            ],
             values,
         )
         .explained_by(Topic::Term)
     }
 
-    /// Adds the count of these nodes among the voters of a core. A joint configuration has two counts.
+    /// Adds the count of these nodes against a true majority of a core's voters, even if the core is content with fewer. A joint
+    /// configuration has two counts.
     pub(super) fn check_majority(self, core: &Core, nodes: &[NodeId], words: [&str; 2]) -> Draft {
-        let counted = Threshold::of(core.config().rules).count(core.view().configuration, &|id| nodes.contains(&id));
+        let counted = Threshold::Majority.count(core.view().configuration, &|id| nodes.contains(&id));
         let with = |draft: Draft, tally: Tally, words| {
             draft.check(tally.is_enough(), words, against(tally.count, tally.needed))
         };

@@ -1,6 +1,6 @@
 //! The rules of terms, timers, pre-votes and votes.
 
-use raft_core::{Duration, LogIndex, Message, NodeId, Role, Rule, Term, VoteRefusal};
+use raft_core::{Duration, LogIndex, Message, NodeId, Role, Rule, Source, Term, VoteRefusal};
 use story::cards::RuleUse;
 
 use super::draft::{Draft, against, compared, optional, term_at, term_name};
@@ -12,7 +12,7 @@ const PRE_VOTE: &str = "Before a node starts a term, it asks whether it could wi
 pub(super) fn timeout(step: &Transition, timeout: Duration) -> RuleUse {
     let (id, timeout) = (step.id(), format!("{} ms", trace::timer_ms(timeout)));
     let rule = "A node that hears no leader for a whole timeout takes it for dead. Each node draws its timeout at random, so one is usually first.";
-    let draft = Draft::new(&step.before, format!("{id}’s timer runs out."), rule, "§5.2");
+    let draft = Draft::new(&step.before, format!("{id}’s timer runs out."), rule, Source::Elections);
     let draft = if step.is_by_hand {
         draft.fact("Its timer was fired by hand.", String::new())
     } else {
@@ -39,7 +39,7 @@ pub(super) fn pre_candidate(step: &Transition) -> RuleUse {
         &step.before,
         format!("{id} asks for pre-votes, and keeps its term."),
         PRE_VOTE,
-        "dissertation 9.6",
+        Source::PreVote,
     )
     .code(
         "pre-vote-ask",
@@ -60,11 +60,11 @@ pub(super) fn pre_vote_count(step: &Transition, votes: u8, needed: u8) -> RuleUs
     } else {
         format!("{id} waits for more pre-votes.")
     };
-    let mut draft = Draft::new(&step.before, outcome, PRE_VOTE, "dissertation 9.6")
+    let mut draft = Draft::new(&step.before, outcome, PRE_VOTE, Source::PreVote)
         .refusal(!stands)
         .check(
             votes >= needed,
-            ["A majority would vote for it.", "Too few would vote for it so far."],
+            ["Enough nodes would vote for it.", "Too few would vote for it so far."],
             against(votes.into(), needed.into()),
         )
         .explained_by(Topic::Role);
@@ -83,7 +83,7 @@ pub(super) fn candidate(step: &Transition, term: Term) -> RuleUse {
         &step.before,
         format!("{id} starts term {} and asks for votes.", term.0),
         rule,
-        "§5.2, figure 2",
+        Source::RequestVote,
     )
     .code(
         "candidate-start",
@@ -110,18 +110,19 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         None if is_pre_vote => format!("{id} would vote for {candidate}."),
         None => format!("{id} gives its vote to {candidate}."),
     };
-    let (rule, paper) = match refusal {
+    let (rule, source) = match refusal {
+        Some(VoteRefusal::Rejoining) => (super::others::REJOIN, Source::FtQueue),
+        _ if is_pre_vote => (PRE_VOTE, Source::PreVote),
         Some(VoteRefusal::HearsLeader { .. }) => (
             "A node that has just heard from its leader sees no need for an election.",
-            "dissertation 4.2.3",
+            Source::Members,
         ),
-        _ if is_pre_vote => (PRE_VOTE, "dissertation 9.6"),
         _ => (
-            "A node has one vote in each term, and gives it only to a candidate whose log is at least as new as its own. So every leader has all committed entries.",
-            "§5.2, §5.4.1",
+            "A node has one vote in each term, and gives it only to a candidate whose log is at least as new as its own. So a leader has every entry that was committed in an earlier term.",
+            Source::Votes,
         ),
     };
-    let mut draft = Draft::new(&step.before, outcome, rule, paper)
+    let mut draft = Draft::new(&step.before, outcome, rule, source)
         .sent_by(*candidate)
         .refusal(refusal.is_some())
         .check_term(term, view.term);
@@ -156,7 +157,9 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
     }
     // A newer term frees the vote.
     let given = view.voted_for.filter(|_| term == view.term);
-    draft = if is_pre_vote {
+    draft = if is_pre_vote && !step.before.config().rules.no_vote_while_led {
+        draft
+    } else if is_pre_vote {
         draft.check(true, hears, String::new())
     } else {
         let values = format!("votedFor {}", given.map_or("–".to_owned(), |node| node.0.to_string()));
@@ -251,7 +254,7 @@ pub(super) fn count(step: &Transition) -> RuleUse {
         format!("{id} waits for more votes.")
     };
     let rule = "A candidate needs the votes of more than half of all voters. Any two majorities share a node, so a term has at most one leader.";
-    Draft::new(&step.before, outcome, rule, "§5.2, figure 2")
+    Draft::new(&step.before, outcome, rule, Source::RequestVote)
         .refusal(!wins)
         .check_majority(
             &step.before,
@@ -273,7 +276,7 @@ pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
         &step.before,
         format!("{id} enters {term} as a follower."),
         rule,
-        "§5.1, figure 2",
+        Source::HigherTerm,
     )
     .sent_by(step.message.as_ref().map_or(id, |(sender, _)| *sender))
     .check(
@@ -294,9 +297,14 @@ pub(super) fn follow(step: &Transition, leader: NodeId) -> RuleUse {
     let (id, view, term) = (step.id(), step.before.view(), step.after.view().term);
     let known = view.leader.filter(|_| view.term == term);
     let rule = "Only the winner of a term sends entries and heartbeats. A node that gets one follows the sender, and a candidate gives up.";
-    Draft::new(&step.before, format!("{id} follows {leader}."), rule, "§5.2, figure 2")
-        .sent_by(leader)
-        .check_term(term, view.term)
-        .code("follow", &[("self.leader", &optional(known)), ("leader", &leader.0)])
-        .done()
+    Draft::new(
+        &step.before,
+        format!("{id} follows {leader}."),
+        rule,
+        Source::RequestVote,
+    )
+    .sent_by(leader)
+    .check_term(term, view.term)
+    .code("follow", &[("self.leader", &optional(known)), ("leader", &leader.0)])
+    .done()
 }

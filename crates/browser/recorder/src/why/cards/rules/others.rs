@@ -1,7 +1,7 @@
 //! The rules of starts, clients, snapshots and members, and those that keep a leader in place or move it.
 
 use ftqueue::Sequence;
-use raft_core::{Duration, LogIndex, NodeId, ReadRound, Refusal, Rule, Term};
+use raft_core::{Duration, LogIndex, NodeId, ReadRound, Refusal, Rule, Rules, Source, Term};
 use story::cards::RuleUse;
 
 use super::draft::{Draft, compared, optional, term_at};
@@ -9,19 +9,25 @@ use crate::why::cards::transition::{Core, Transition};
 use crate::why::topic::Topic;
 
 const TRANSFER: &str = "A leader brings another voter up to date, and asks it to start an election at once. It gives up after one timeout.";
+pub(super) const REJOIN: &str = "A node without its disk has forgotten what it has confirmed, so it catches up before it votes. The dissertation (3.8) makes it a new member instead.";
 
 /// Returns what a node that has just started knows.
 pub(in crate::why::cards) fn start(core: &Core) -> RuleUse {
     let view = core.view();
     let (id, base) = (view.id, view.snapshot_index());
     let rule = "A crash erases the queues and the commit index. When a leader says again what is committed, the node rebuilds its queues from its log.";
+    let stored = if core.config().rules.persist_vote {
+        "Term and vote are on the disk."
+    } else {
+        "The term is on the disk, but no vote is."
+    };
     Draft::new(
         core,
         format!("{id} keeps only what is on its disk."),
         rule,
-        "§5.3, figure 2",
+        Source::AppendEntries,
     )
-    .fact("Term and vote are on the disk.", format!("currentTerm {}", view.term.0))
+    .fact(stored, format!("currentTerm {}", view.term.0))
     .explained_by(Topic::Term)
     .fact("The log is on the disk.", format!("log.length {}", view.last_index()))
     .explained_by_entry(view.last_index())
@@ -43,7 +49,7 @@ pub(in crate::why::cards) fn majority(core: &Core, voters: usize) -> RuleUse {
         core,
         format!("A decision needs {needed} of {voters} voters."),
         rule,
-        "§5.2",
+        Source::Elections,
     )
     .majority_code(core, voters)
     .switch(Rule::FullMajority)
@@ -53,7 +59,7 @@ pub(in crate::why::cards) fn majority(core: &Core, voters: usize) -> RuleUse {
 /// Returns why a leader has every committed entry.
 pub(in crate::why::cards) fn complete_log(core: &Core) -> RuleUse {
     let id = core.view().id;
-    completeness(core, format!("{id} has every committed entry."))
+    completeness(core, format!("{id} has every committed write."))
 }
 
 /// Returns the rule that should have kept a node without a committed entry from leading.
@@ -63,8 +69,8 @@ pub(in crate::why::cards) fn incomplete_log(core: &Core) -> RuleUse {
 }
 
 fn completeness(core: &Core, outcome: String) -> RuleUse {
-    let rule = "A commit needs a majority, and so does an election. These two share a node, which refuses a candidate that lacks the entry.";
-    Draft::new(core, outcome, rule, "§5.4")
+    let rule = "A commit needs a majority, and so does the election of any later term. These two share a node. It has the entry, and refuses a candidate with an older log.";
+    Draft::new(core, outcome, rule, Source::Safety)
         .majority_code(core, core.view().configuration.voters().count())
         .switch(Rule::CompareLogsBeforeVoting)
         .done()
@@ -74,7 +80,7 @@ fn completeness(core: &Core, outcome: String) -> RuleUse {
 pub(in crate::why::cards) fn unaware(core: &Core) -> RuleUse {
     let (id, term) = (core.view().id, core.view().term);
     let rule = "A node knows only what messages tell it. An old leader goes on until it hears of a higher term, but it cannot commit without a majority.";
-    Draft::new(core, format!("{id} still leads {term}."), rule, "§5.1")
+    Draft::new(core, format!("{id} still leads {term}."), rule, Source::Terms)
         .fact("No higher term has reached it.", format!("currentTerm {}", term.0))
         .explained_by(Topic::Term)
         .code("higher-term", &[("self.hard_state.term", &term.0)])
@@ -85,7 +91,7 @@ pub(in crate::why::cards) fn unaware(core: &Core) -> RuleUse {
 pub(in crate::why::cards) fn protection(core: &Core, leader: NodeId, index: LogIndex) -> RuleUse {
     let (id, committed) = (core.view().id, core.view().commit_index);
     let rule = "A committed entry is final. With all rules, no leader contradicts one. A node that knows of the commit ignores a leader that does.";
-    Draft::new(core, format!("{id} ignores {leader}."), rule, "§5.4, figure 3")
+    Draft::new(core, format!("{id} ignores {leader}."), rule, Source::FtQueue)
         .sent_by(leader)
         .refusal(true)
         .check(
@@ -102,9 +108,14 @@ pub(in crate::why::cards) fn protection(core: &Core, leader: NodeId, index: LogI
 pub(in crate::why::cards) fn redirect(core: &Core, leader: NodeId) -> RuleUse {
     let node = core.view().id;
     let rule = "Only the leader takes requests. Any other node names the leader that it knows.";
-    Draft::new(core, format!("{node} sends the client to {leader}."), rule, "§8")
-        .code("redirect", &[("self.leader", &optional(Some(leader)))])
-        .done()
+    Draft::new(
+        core,
+        format!("{node} sends the client to {leader}."),
+        rule,
+        Source::Clients,
+    )
+    .code("redirect", &[("self.leader", &optional(Some(leader)))])
+    .done()
 }
 
 /// Returns why the second of two entries with the same write changes nothing.
@@ -115,7 +126,7 @@ pub(in crate::why::cards) fn repeat(core: &Core, sequence: Sequence, [first, ind
         core,
         format!("Entry {index} repeats entry {first}, and changes nothing."),
         rule,
-        "§8",
+        Source::Clients,
     )
     .fact("Both entries have the same client and number.", sequence.0.to_string())
     .explained_by_entry(index)
@@ -128,53 +139,60 @@ pub(in crate::why::cards) fn repeat(core: &Core, sequence: Sequence, [first, ind
 pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
     let id = step.id();
     let rule = "A leader may have been replaced without knowing it. So before it answers a read, a majority must answer a new round of heartbeats.";
-    Draft::new(
-        &step.before,
-        format!("{id} knows that it still led when the read arrived."),
-        rule,
-        "§8",
-    )
-    .fact("A majority has answered this round.", format!("readRound {}", round.0))
-    .explained_by(Topic::Leads)
-    .code(
-        "read",
-        &[
-            ("confirmed", &round.0),
-            ("self.commit_index", &step.after.view().commit_index),
-            ("applied", &step.after.view().last_applied),
-        ],
-    )
-    .switch(Rule::ConfirmLeadershipBeforeRead)
-    .done()
+    // Almost any missing rule can mislead it: a miscounted round, an old one, or a second leader of its term.
+    let (outcome, finding) = if step.before.config().rules == Rules::default() {
+        (
+            format!("{id} knows that it still led when the read arrived."),
+            "A majority has answered this round.",
+        )
+    } else {
+        (
+            format!("{id} believes that it still leads."),
+            "It counts this round as answered.",
+        )
+    };
+    Draft::new(&step.before, outcome, rule, Source::Clients)
+        .fact(finding, format!("readRound {}", round.0))
+        .explained_by(Topic::Leads)
+        .code(
+            "read",
+            &[
+                ("confirmed", &round.0),
+                ("self.commit_index", &step.after.view().commit_index),
+                ("applied", &step.after.view().last_applied),
+            ],
+        )
+        .switch(Rule::ConfirmLeadershipBeforeRead)
+        .done()
 }
 
 pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUse {
     let (id, last) = (step.id(), step.before.view().last_index());
     let rule = "The leader has deleted old entries, and kept only their result. A follower that needs one of them gets this snapshot instead.";
-    Draft::new(
-        &step.before,
-        format!("{id} replaces its log and its queues with the snapshot."),
-        rule,
-        "§7, figure 13",
-    )
-    .check(
-        term_at(&step.before, index) != Some(term),
-        [
-            "It lacks the snapshot’s last entry.",
-            "It has the snapshot’s last entry.",
-        ],
-        compared(("lastIncludedIndex", index.0), ("log.length", last.0)),
-    )
-    .explained_by_entry(index)
-    .about([(id, index)])
-    .code("install", &[("index", &index), ("term", &term.0)])
-    .done()
+    let outcome = if step.before.config().rules.drop_log_behind_snapshot {
+        format!("{id} replaces its log and its queues with the snapshot.")
+    } else {
+        format!("{id} replaces its queues with the snapshot, and keeps any later entries.")
+    };
+    Draft::new(&step.before, outcome, rule, Source::InstallSnapshot)
+        .check(
+            term_at(&step.before, index) != Some(term),
+            [
+                "It lacks the snapshot’s last entry.",
+                "It has the snapshot’s last entry.",
+            ],
+            compared(("lastIncludedIndex", index.0), ("log.length", last.0)),
+        )
+        .explained_by_entry(index)
+        .about([(id, index)])
+        .code("install", &[("index", &index), ("term", &term.0)])
+        .done()
 }
 
 pub(super) fn no_contact(step: &Transition, silence: Duration) -> RuleUse {
     let (id, silence) = (step.id(), format!("{} ms", trace::timer_ms(silence)));
     let rule = "A leader that no majority answers for a whole timeout gives up, so that clients look for another.";
-    Draft::new(&step.before, format!("{id} stops leading."), rule, "dissertation 6.2")
+    Draft::new(&step.before, format!("{id} stops leading."), rule, Source::CheckQuorum)
         .fact("No majority has answered it.", silence.clone())
         .explained_by(Topic::Role)
         .code(
@@ -193,7 +211,7 @@ pub(super) fn no_contact(step: &Transition, silence: Duration) -> RuleUse {
 pub(in crate::why::cards) fn stretch(core: &Core) -> RuleUse {
     let id = core.view().id;
     let rule = "A timeout must be longer than a round trip, or no election ends. A node that measures long delays makes its timeouts longer.";
-    Draft::new(core, format!("{id} stretches its timeouts."), rule, "§5.6")
+    Draft::new(core, format!("{id} stretches its timeouts."), rule, Source::FtQueue)
         .code("stretch", &[("self.delays.tenths", &core.view().stretch_tenths)])
         .done()
 }
@@ -204,7 +222,7 @@ pub(super) fn transfer(step: &Transition, to: NodeId) -> RuleUse {
         &step.before,
         format!("{from} asks {to} to take over as leader."),
         TRANSFER,
-        "dissertation 3.10",
+        Source::Transfer,
     )
     .code(
         "transfer",
@@ -223,7 +241,7 @@ pub(super) fn failed_transfer(step: &Transition, refusal: Refusal) -> RuleUse {
         &step.before,
         format!("{node} cannot hand over the lead."),
         TRANSFER,
-        "dissertation 3.10",
+        Source::Transfer,
     );
     let name = if matches!(refusal, Refusal::TransferFailed(_)) {
         "transfer-end"
@@ -241,7 +259,7 @@ pub(super) fn refused_change(step: &Transition, refusal: Refusal) -> RuleUse {
             &step.before,
             format!("{node} refuses to change the members."),
             rule,
-            "dissertation 4.1",
+            Source::FtQueue,
         ),
         "change-refusal",
         refusal,
@@ -260,22 +278,26 @@ pub(in crate::why::cards) fn members(core: &Core) -> RuleUse {
     let view = core.view();
     let (id, index) = (view.id, view.configuration_index);
     let rule = "The members are an entry of the log. New ones first catch up. Then old and new voters decide together, and at last only the new ones.";
-    Draft::new(core, format!("{id} uses the members of entry {index}."), rule, "§6")
-        .fact(&view.configuration.to_string(), String::new())
-        .about([(id, index)])
-        .code("members", &[("index", &index)])
-        .switch(Rule::CommitByBothMajorities)
-        .done()
+    Draft::new(
+        core,
+        format!("{id} uses the members of entry {index}."),
+        rule,
+        Source::Members,
+    )
+    .fact(&view.configuration.to_string(), String::new())
+    .about([(id, index)])
+    .code("members", &[("index", &index)])
+    .switch(Rule::CommitByBothMajorities)
+    .done()
 }
 
 pub(in crate::why::cards) fn rejoin(core: &Core) -> RuleUse {
     let node = core.view().id;
-    let rule = "A node without its disk has forgotten what it has confirmed. Its vote could elect a leader that lacks a committed entry.";
     Draft::new(
         core,
         format!("Until it has caught up, {node} is only a learner."),
-        rule,
-        "dissertation 3.8",
+        REJOIN,
+        Source::FtQueue,
     )
     .code("vote-rejoining", &[])
     .switch(Rule::CatchUpAfterWipe)

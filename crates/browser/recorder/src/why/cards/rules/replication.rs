@@ -1,6 +1,6 @@
 //! The rules by which entries are stored, confirmed, committed and applied.
 
-use raft_core::{Event, LogIndex, Message, NodeId, Role, Rule, Term};
+use raft_core::{Event, LogIndex, Message, NodeId, Role, Rule, Source, Term};
 use story::cards::RuleUse;
 use story::quorum::Threshold;
 
@@ -15,7 +15,7 @@ pub(in crate::why::cards) fn own_entry(step: &Transition, index: LogIndex) -> Ru
         &step.before,
         format!("{id} stores entry {index}."),
         rule,
-        "§5.3, figure 2",
+        Source::AppendEntries,
     )
     .fact("It is the leader of its term.", format!("currentTerm {}", term.0))
     .explained_by(Topic::Leads)
@@ -48,8 +48,8 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
             _ => {}
         }
     }
-    let rule = "A follower takes entries only from a current leader, and only if it has the entry before them. Then both logs are equal up to there.";
-    let draft = Draft::new(&step.before, outcome?, rule, "§5.3, figure 2")
+    let rule = "A follower refuses a leader whose term is older than its own. It takes entries only if it has the entry before them. Then both logs are equal up to there.";
+    let draft = Draft::new(&step.before, outcome?, rule, Source::AppendEntries)
         .sent_by(*leader)
         .refusal(is_refusal)
         .check_term(append.term, view.term);
@@ -118,32 +118,32 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
 pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Option<RuleUse> {
     let (id, view, leader) = (step.id(), step.before.view(), step.message.as_ref()?.0);
     let ours = term_at(&step.before, index)?;
-    let rule = "Where a follower’s log contradicts the leader’s, the leader’s wins. No dropped entry was committed, because a leader has all of those.";
-    let draft = Draft::new(
-        &step.before,
-        format!("{id} drops its log from entry {index} on."),
-        rule,
-        "§5.3, figure 7",
-    )
-    .sent_by(leader)
-    .check(
-        ours != theirs,
-        [
-            "The leader’s entry is from another term.",
-            "The leader has the same entry.",
-        ],
-        compared((&term_name(index), ours.0), ("entry.term", theirs.0)),
-    )
-    .explained_by_entry(index)
-    .about([(id, index), (leader, index)])
-    .code(
-        "append-truncate",
-        &[
-            ("index", &index),
-            ("self.log.last_index()", &view.last_index()),
-            ("first_new.term", &theirs.0),
-        ],
-    );
+    let rule = "Where a follower’s log contradicts the leader’s, the leader’s wins. A dropped entry is never a committed one, because the leader has all that earlier terms committed.";
+    let outcome = if step.before.config().rules.drop_tail_on_conflict {
+        format!("{id} drops its log from entry {index} on.")
+    } else {
+        format!("{id} replaces entry {index}, and keeps any entries after the leader’s.")
+    };
+    let draft = Draft::new(&step.before, outcome, rule, Source::Repair)
+        .sent_by(leader)
+        .check(
+            ours != theirs,
+            [
+                "The leader’s entry is from another term.",
+                "The leader has the same entry.",
+            ],
+            compared((&term_name(index), ours.0), ("entry.term", theirs.0)),
+        )
+        .explained_by_entry(index)
+        .about([(id, index), (leader, index)])
+        .code(
+            "append-truncate",
+            &[
+                ("index", &index),
+                ("self.log.last_index()", &view.last_index()),
+                ("first_new.term", &theirs.0),
+            ],
+        );
     Some(draft.switch(Rule::DropTailOnConflict).done())
 }
 
@@ -161,7 +161,7 @@ pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex)
         &step.before,
         format!("{id} notes that {follower} has confirmed entry {index}."),
         rule,
-        "§5.3, figure 2",
+        Source::AppendEntries,
     )
     .sent_by(follower)
     .check(
@@ -196,7 +196,7 @@ pub(super) fn retry(step: &Transition, follower: NodeId, refused: LogIndex, next
         &step.before,
         format!("{id} sends {follower} its log from entry {next} on."),
         rule,
-        "§5.3, figure 7",
+        Source::Repair,
     )
     .sent_by(follower)
     .fact("The logs differ.", format!("prevLogIndex {refused}"))
@@ -287,18 +287,18 @@ pub(in crate::why::cards) fn held_commit(core: &Core, index: LogIndex) -> Option
 
 fn commit_checks(core: &Core, outcome: String, (index, term): (LogIndex, Term), copies: &[NodeId]) -> Draft {
     let view = core.view();
-    let (rule, paper) = if term < view.term {
+    let (rule, source) = if term < view.term {
         (
             "A majority is not enough for an entry of an earlier term: a node without it could still win and overwrite it. It is committed only with an entry of the leader’s own term.",
-            "§5.4.2, figure 8",
+            Source::EarlierTerms,
         )
     } else {
         (
-            "An entry of the leader’s term is committed when a majority has confirmed that it is on their disks. Then no node without it can win an election.",
-            "§5.3, §5.4.2",
+            "An entry of the leader’s term is committed when a majority has confirmed that it is on their disks. Then no node without it can win a later term.",
+            Source::Commits,
         )
     };
-    Draft::new(core, outcome, rule, paper)
+    Draft::new(core, outcome, rule, source)
         .check_majority(
             core,
             copies,
@@ -338,7 +338,7 @@ pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleU
         &step.before,
         format!("{id} learns that entry {index} is committed."),
         rule,
-        "§5.3, figure 2",
+        Source::AppendEntries,
     )
     .sent_by(*leader)
     .check(
@@ -369,7 +369,7 @@ pub(super) fn apply(step: &Transition, first: LogIndex, last: LogIndex) -> RuleU
         &step.before,
         format!("{id} applies its log up to entry {last}."),
         rule,
-        "§5.3, figure 2",
+        Source::AppendEntries,
     )
     .check(
         committed >= last,
