@@ -33,7 +33,7 @@ fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
         let last = knows_all(page, follower, 2);
 
         page.click(&format!("[data-copy='{follower}'] .firm[data-why*='entry {last} ']"));
-        says(page, "#inside .commit", "stored and confirmed");
+        says(page, "#inside .commit", "stored, known to the leader");
         page.click("[data-do=why-entry]");
         says(
             page,

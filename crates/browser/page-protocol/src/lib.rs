@@ -9,6 +9,7 @@ mod exhaustive;
 mod future;
 mod given_logs;
 mod harm;
+mod in_general;
 mod learn;
 mod paper;
 mod request;
@@ -30,6 +31,7 @@ pub use self::exhaustive::*;
 pub use self::future::*;
 pub use self::given_logs::*;
 pub use self::harm::{Harm, Receipt};
+pub use self::in_general::{EventCard, InGeneral};
 pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
@@ -245,7 +247,7 @@ pub enum FromRecorder {
     /// The keys in the glossary for the row or mark of the timeline at the pointer, separated by spaces.
     Words(String),
     /// The title of the selection, and lines that explain it; `None` if nothing is selected.
-    Chosen(Option<(String, Vec<String>)>),
+    Chosen(Option<(String, EventCard)>),
     /// Pauses time, because a person selected a message of the live cluster that is still in flight.
     HoldTime,
     /// Selects a node.

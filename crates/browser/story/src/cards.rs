@@ -2,7 +2,7 @@
 
 use node::codec;
 use node::protocol::{MessageId, MessageSummary};
-use page_protocol::Explanation;
+use page_protocol::{Explanation, InGeneral};
 use raft_core::{Instant, LogIndex, NodeId, Origin, Rule, Source};
 use serde::{Deserialize, Serialize};
 
@@ -88,18 +88,13 @@ pub struct RuleUse {
 }
 
 impl RuleUse {
-    /// Returns the words that set the rule apart from the statements about this run.
-    pub fn scope(&self) -> &'static str {
-        match self.source.origin() {
-            Origin::Paper | Origin::Dissertation | Origin::Errata => "In Raft:",
-            Origin::FtQueue => "In FTQueue:",
+    /// Returns the rule's words as a statement about Raft in general.
+    pub fn in_general(&self) -> InGeneral {
+        InGeneral {
+            text: self.rule.clone(),
+            is_added: self.source.origin() == Origin::FtQueue,
+            rules_off: self.rules_off.clone(),
         }
-    }
-
-    /// Returns a warning that the rule's words need not describe this run, if the node lacks a rule.
-    pub fn reservation(&self) -> Option<String> {
-        let off = trace::rules::titles(&self.rules_off);
-        (!off.is_empty()).then(|| format!("That need not hold here: this node runs without {off}."))
     }
 }
 

@@ -47,6 +47,11 @@ pub enum Obstacle {
     Cut(NodeId, NodeId),
 }
 
+/// Reports whether the page may say what cannot happen. Each such statement rests on the rules of Raft, so it needs all of them.
+pub fn can_foresee(cluster: &Cluster) -> bool {
+    cluster.rules == Rules::default()
+}
+
 /// Reports whether a node handles messages.
 pub fn works(node: &Node) -> bool {
     node.is_up() && !node.paused && node.lacks_room.is_none()
@@ -131,9 +136,6 @@ pub fn reaches_majority(cluster: &Cluster, node: &Node) -> bool {
 
 /// Returns what is short for a node that reaches no majority.
 pub fn lack(cluster: &Cluster, node: &Node) -> Lack {
-    if std::env::var("OLD").is_ok() {
-        return Lack::Unheard;
-    } // TEMP
     if !works(node) {
         Lack::Stalls
     } else if !count(cluster, &|other| !cluster.is_cut(node.id, other.id)).is_enough() {

@@ -81,8 +81,8 @@ impl Subject {
         }
     }
 
-    /// Returns its meaning, with the section of the paper. The nodes' own reasons are added by the recorder.
-    pub fn meaning(&self) -> Option<String> {
+    /// Returns what such a thing means among nodes that follow all rules, with the source of that.
+    pub fn in_general(&self) -> Option<String> {
         Some(match self {
             Subject::Flight(flight) => format!("{} ({})", meaning(&flight.summary), flight.summary.source()),
             Subject::Mark(mark) => explained(mark.kind).to_owned(),
@@ -90,11 +90,18 @@ impl Subject {
                 .non_voter
                 .map_or(role_meaning(span.role), non_voter_meaning)
                 .to_owned(),
+            _ => return None,
+        })
+    }
+
+    /// Returns what it shows of this run, beyond its title. The nodes' own reasons are added by the recorder.
+    pub fn detail(&self) -> Option<String> {
+        Some(match self {
             Subject::Operation(operation) if !operation.is_well() => {
                 "The client received an error, or stopped waiting.".to_owned()
             }
             Subject::Operation(_) => "From the call to the answer; the tick is the commit (Raft §8)".to_owned(),
-            Subject::Fault(_) => return None,
+            Subject::Flight(_) | Subject::Mark(_) | Subject::Span(..) | Subject::Fault(_) => return None,
             Subject::Faults(faults) => {
                 let each = faults
                     .iter()
@@ -177,17 +184,19 @@ fn explained(kind: MarkKind) -> &'static str {
             "The node read its term, vote and log from its disk. Everything else starts from zero (Raft figure 2)"
         }
         MarkKind::Stopped => "The node is not a member, so the cluster does not need it (Raft §6)",
-        MarkKind::Crashed => "The node keeps its term, vote and log, and loses everything else (Raft figure 2)",
+        MarkKind::Crashed => "A node keeps its term, vote and log, and loses everything else (Raft figure 2)",
         MarkKind::Lost => {
-            "Raft relies on stable storage: a node that forgets its vote or its log can break the guarantees (Raft §5.2)"
+            "Raft relies on stable storage: a node that forgets its vote or its log can break the guarantees (Raft figure 2)"
         }
         MarkKind::Candidate { .. } => {
             "The node asks for votes in a new term: it heard no leader in time, or the leader chose it (Raft §5.2)"
         }
-        MarkKind::Elected { .. } => "A majority voted for the node, so no other node can win this term (Raft §5.2)",
+        MarkKind::Elected { .. } => {
+            "A leader needs the votes of a majority, so no other node can win its term (Raft §5.2)"
+        }
         MarkKind::Deposed { .. } => "The node saw a higher term and became a follower (Raft §5.1)",
         MarkKind::Committed { .. } => {
-            "A majority has the last of these entries on disk, and it is of the leader's own term (Raft §5.3, §5.4.2)"
+            "A leader commits an entry of its term, and all before it, when a majority has it on disk (Raft §5.3, §5.4.2)"
         }
         MarkKind::Learned { .. } => "The leader told the follower how far the log is committed (Raft §5.3)",
         MarkKind::Appended { .. } => {
@@ -195,7 +204,7 @@ fn explained(kind: MarkKind) -> &'static str {
         }
         MarkKind::Synced { .. } => "Only now may the node send the messages that depend on this data (Raft figure 2)",
         MarkKind::Truncated { .. } => {
-            "The log differed from the leader's, which wins. None of these entries was committed (Raft §5.3)"
+            "A follower removes entries that conflict with the leader's. They are never committed ones (Raft §5.3)"
         }
         MarkKind::Configured { step, .. } => match step {
             ChangeStep::Plan => "The old voters still decide alone. New members catch up as learners (Raft §6)",
@@ -254,13 +263,13 @@ fn meaning(summary: &MessageSummary) -> &'static str {
         MessageSummary::Rejoin { .. } => "The node may have lost its disk, and asks what it needs before it votes",
         MessageSummary::RejoinAnswer { .. } => "The node tells how far the receiver has to catch up",
         MessageSummary::RequestVote { .. } => "A candidate asks for a vote",
-        MessageSummary::Vote { granted: true, .. } => {
-            "The node votes for the candidate. The vote was on disk before this message left"
-        }
+        MessageSummary::Vote { granted: true, .. } => "A node has its vote on disk before it sends it",
         MessageSummary::Vote { granted: false, .. } => "The node refuses its vote",
         MessageSummary::Heartbeat { .. } => "AppendEntries without entries: the leader shows that it is alive",
         MessageSummary::Append { .. } => "The leader replicates entries of its log",
-        MessageSummary::Matched { .. } => "The follower has the leader's log up to this entry on its disk",
+        MessageSummary::Matched { .. } => {
+            "A follower confirms entries when it has the leader's log up to them on its disk"
+        }
         MessageSummary::Refused { .. } => "The follower's log differs here, so the leader will send earlier entries",
         MessageSummary::StaleTerm { .. } => "A newer term has begun, so the receiver is no longer the leader",
         MessageSummary::Snapshot { .. } => {

@@ -75,7 +75,7 @@ impl Model {
             FromRecorder::Open { cluster, down, states } => {
                 self.later_effect(LaterEffect::OpenCluster { cluster, down, states });
             }
-            FromRecorder::Chosen(Some((title, lines))) => self.select(Selection::Event { title, lines }),
+            FromRecorder::Chosen(Some((title, card))) => self.select(Selection::Event { title, card }),
             FromRecorder::Chosen(None) => {
                 // The timeline ends only its own selection. A person may have opened another card meanwhile.
                 if let Selection::Event { .. } = self.layout.selected {

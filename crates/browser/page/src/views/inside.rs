@@ -9,6 +9,7 @@ mod rule;
 pub(crate) mod why;
 
 use leptos::prelude::*;
+use page_protocol::EventCard;
 use raft_core::{LogIndex, NodeId};
 use story::cards::SentMessage;
 use story::flights::Flight;
@@ -31,7 +32,7 @@ enum Subject {
     Node(NodeId),
     Entry(NodeId, LogIndex),
     /// The lines that the timeline has for an event, and the message if it is one.
-    Event(Vec<String>, Option<SentMessage>),
+    Event(EventCard, Option<SentMessage>),
 }
 
 /// The card of the selection; without one, that of the leader.
@@ -58,7 +59,10 @@ pub(crate) fn Inside() -> impl IntoView {
         Subject::Cluster => entry::commit(None),
         Subject::Node(id) => node::body(id),
         Subject::Entry(id, index) => entry::body(id, index),
-        Subject::Event(lines, sent) => (parts::paragraphs(lines), sent.map(message::body)).into_any(),
+        Subject::Event(card, sent) => {
+            let in_general = card.in_general.map(|it| parts::in_general(&it, String::new()));
+            (parts::paragraphs(card.lines), in_general, sent.map(message::body)).into_any()
+        }
     };
     // The buttons of an entry stay while they lead to its neighbours, so they keep the focus.
     let kind = Memo::new(move |_| std::mem::discriminant(&*subject.read()));
@@ -93,11 +97,11 @@ fn subject(model: &Model) -> Subject {
             .map_or(Subject::Cluster, |leader| Subject::Node(leader.id)),
         Selection::Node(id) => Subject::Node(id),
         Selection::Entry(id, index) => Subject::Entry(id, index),
-        Selection::Message(sent) => Subject::Event(Vec::new(), Some(sent)),
-        Selection::Event { lines, .. } => {
+        Selection::Message(sent) => Subject::Event(EventCard::default(), Some(sent)),
+        Selection::Event { card, .. } => {
             signals().panel.track();
             Subject::Event(
-                lines,
+                card,
                 instant::grabbed(model.panel()).map(|(to, arriving)| (&Flight::to(*to, arriving)).into()),
             )
         }

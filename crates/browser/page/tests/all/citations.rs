@@ -151,11 +151,11 @@ fn the_rule_of_a_card_has_one_source_and_ours_are_not_called_raft() {
         .iter()
         .any(|words| card.rule.contains(words));
         assert_eq!(
-            card.scope(),
+            card.in_general().scope(),
             if is_ours { "In FTQueue:" } else { "In Raft:" },
             "{card:?}"
         );
-        assert_eq!(card.reservation(), None);
+        assert_eq!(card.in_general().reservation(), None);
     }
     assert!(sources.values().any(|it| *it == Source::FtQueue), "{sources:#?}");
 }
@@ -171,7 +171,7 @@ fn a_card_asserts_no_rule_that_is_switched_off() {
     {
         for card in cards_of_run(seed, Rules::without(rule)).0 {
             let title = trace::rules::title(rule);
-            assert!(card.reservation().is_some_and(|it| it.contains(title)), "{card:?}");
+            assert!(card.in_general().reservation().is_some_and(|it| it.contains(title)), "{card:?}");
             let held = card.checks.iter().filter(|it| it.holds);
             for text in held.clone().map(|it| &it.text).chain([&card.outcome]) {
                 let needs_rule = NEED_THEIR_RULE.iter().any(|it| it.0 == rule && text.contains(it.1));

@@ -430,7 +430,7 @@ fn a_timer_that_pre_vote_defeats_leads_to_the_papers_raft_and_to_a_split_vote() 
 #[test]
 fn nodes_that_start_are_not_a_lost_majority() {
     let mut cluster = Cluster::new((1..=3).map(NodeId));
-    assert_eq!(headline(&cluster).to_string(), "No majority: the cluster waits");
+    assert_eq!(headline(&cluster).to_string(), "No majority: new writes wait");
     cluster.starting(NodeId(1), 1);
     assert_eq!(headline(&cluster), Headline::Starting);
 }

@@ -181,7 +181,7 @@ fn a_vote_that_is_dropped_elects_nobody() {
     let said = page.wants(Request::AlterMessage(MessageAction::Drop));
     assert!(
         said.iter()
-            .any(|said| matches!(said, FromRecorder::Chosen(Some((_, lines))) if lines[0].contains("lost")))
+            .any(|said| matches!(said, FromRecorder::Chosen(Some((_, card))) if card.lines[0].contains("lost")))
     );
     let other = shown(&said).unwrap();
     assert_ne!(other.run, branch.run);

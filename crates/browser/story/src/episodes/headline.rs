@@ -121,7 +121,7 @@ impl fmt::Display for Headline {
             Headline::OutOfReach(..) => f.write_str("The leader is out of reach"),
             Headline::NoLeader => f.write_str("No leader: an election is due"),
             Headline::LacksData => f.write_str("No leader: too few nodes have their data"),
-            Headline::NoMajority(_) => f.write_str("No majority: the cluster waits"),
+            Headline::NoMajority(_) => f.write_str("No majority: new writes wait"),
         }
     }
 }

@@ -54,7 +54,7 @@ impl Display for VoteClaim {
             VoteClaim::Counted => f.write_str("gave its vote"),
             VoteClaim::NotCounted => f.write_str("gave its vote, but it has not been counted"),
             VoteClaim::Rejoining => f.write_str("has lost its disk, and has not caught up"),
-            VoteClaim::DownBefore(term) => write!(f, "has crashed and does not know {term}"),
+            VoteClaim::DownBefore(term) => write!(f, "is down and does not know {term}"),
             VoteClaim::Before(term) => write!(f, "does not know {term} yet"),
             VoteClaim::Later(term) => write!(f, "is already in {term}"),
             VoteClaim::ForItself => f.write_str("voted for itself"),

@@ -3,7 +3,7 @@
 use node::protocol::{Recovery, Status, Storage};
 use raft_core::{Instant, LogIndex, NodeId, Role};
 use story::cards::Field;
-use story::cluster::Node;
+use story::cluster::{Cluster, Node};
 use story::members;
 
 use crate::state::why;
@@ -13,6 +13,37 @@ const QUEUES_MAX: usize = 3;
 const ITEMS_MAX: usize = 4;
 /// The value of a field that has none.
 const NOTHING: &str = "–";
+
+/// What a card claims about the values on a node's disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Keeping {
+    /// The browser gives the node no disk.
+    InMemory,
+    /// All of them survive a crash.
+    Everything,
+    /// The node does not write its vote, because that rule is off.
+    AllButTheVote,
+}
+
+impl Keeping {
+    /// Returns the claim about a node. A branch has simulated disks, so only the present can lack one.
+    pub fn of(cluster: &Cluster, node: &Node) -> Keeping {
+        match cluster.rules.persist_vote {
+            _ if node.is_in_memory() && cluster.moment.is_none() => Keeping::InMemory,
+            true => Keeping::Everything,
+            false => Keeping::AllButTheVote,
+        }
+    }
+
+    /// Returns the claim in words.
+    pub fn text(self) -> &'static str {
+        match self {
+            Keeping::InMemory => "only in memory here: a crash erases it",
+            Keeping::Everything => "survives a crash (figure 2)",
+            Keeping::AllButTheVote => "survives a crash, except the vote: that rule is off",
+        }
+    }
+}
 
 /// Returns the values that survive a crash.
 pub fn on_disk(node: &Node, status: &Status) -> Vec<Field> {

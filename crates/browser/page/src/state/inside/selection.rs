@@ -22,8 +22,8 @@ pub enum Selection {
     Event {
         /// Its name.
         title: String,
-        /// The lines that explain it.
-        lines: Vec<String>,
+        /// What explains it.
+        card: page_protocol::EventCard,
     },
 }
 

@@ -6,7 +6,7 @@ pub use claims::CommitClaim;
 use node::protocol::Status;
 use raft_core::{Instant, LogIndex, NodeId, Progress, Standing, Term};
 use story::cluster::{Cluster, EntryMark, Node};
-use story::diagnosis::{lacks_data, shortage};
+use story::diagnosis::{can_foresee, lacks_data, shortage};
 
 use crate::state::ring::availability::availability;
 
@@ -45,6 +45,21 @@ pub enum Copy {
 
 /// Explains the entry `selected` of a node; without one, the oldest entry that is not committed.
 pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>) -> Option<CommitExplanation> {
+    let mut explanation = with_all_rules(cluster, now, selected)?;
+    if !can_foresee(cluster) {
+        explanation.reasons.retain(|reason| !reason.rests_on_rules());
+        match explanation.title {
+            CommitClaim::Committed(_) | CommitClaim::AllCommitted(_) => {
+                explanation.reasons.push(CommitClaim::RuleIsOff)
+            }
+            CommitClaim::NoLeader => explanation.title = CommitClaim::NobodyLeadsMajority,
+            _ => {}
+        }
+    }
+    Some(explanation)
+}
+
+fn with_all_rules(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>) -> Option<CommitExplanation> {
     let Some(leader) = cluster.leader() else {
         return Some(leaderless(cluster));
     };
@@ -202,15 +217,15 @@ fn conflict(leader: &Node, node: &Node) -> Option<CommitExplanation> {
 
 /// Explains why a committed entry is never lost.
 fn committed(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> CommitExplanation {
+    let mut reasons = vec![CommitClaim::CountedInOwnTerm, CommitClaim::NeverLost];
+    if let CommitClaim::Copies { .. } = counted(cluster, leader, status, index) {
+        reasons.push(CommitClaim::KnowsFewer(leader.id));
+    }
     CommitExplanation {
         held: false,
         term: leader.entry(index).map_or(status.term, |entry| entry.term),
         title: CommitClaim::Committed(index),
-        reasons: if cluster.rules.commit_own_term_only {
-            vec![CommitClaim::CountedInOwnTerm, CommitClaim::NeverLost]
-        } else {
-            Vec::new()
-        },
+        reasons,
         paper: "Raft §5.4.2, §5.4.3",
         copies: copies(cluster, leader, status, index),
     }
@@ -275,7 +290,9 @@ fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -
             copies: tally.count,
             needed: tally.needed,
         },
-        Some(term) if term < status.term => CommitClaim::OlderTerm(leader.id, term),
+        Some(term) if term < status.term && cluster.rules.commit_own_term_only => {
+            CommitClaim::OlderTerm(leader.id, term)
+        }
         _ => CommitClaim::NotAllCount,
     }
 }
@@ -351,7 +368,7 @@ mod tests {
     fn an_entry_that_was_clicked_is_told_of_and_not_the_oldest() {
         let why = explain(3);
         assert_eq!(why.title.to_string(), "Why is entry 3 not committed?");
-        assert!(why.text().contains("it is on 1 of the 2 disks"), "{}", why.text());
+        assert!(why.text().contains("it has 1 of the 2 copies"), "{}", why.text());
         assert_eq!(
             why.copies[1],
             (TWO, Copy::There),

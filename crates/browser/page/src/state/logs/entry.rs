@@ -4,6 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use ftqueue::{Command, Sequence, SessionId, Write, shortened};
 use node::node_names;
+use page_protocol::InGeneral;
 use raft_core::{Configuration, Entry, LogIndex, NodeId, Payload};
 use story::cluster::{Cluster, EntryMark, Node};
 
@@ -79,6 +80,10 @@ pub enum EntryClaim {
     Applied(bool),
     /// The logs of these nodes have it.
     InLogs(Vec<NodeId>),
+    /// It has the configuration that is in force on the node.
+    InForce,
+    /// The node's entry at this earlier index has the same write.
+    Repeats(LogIndex),
 }
 
 /// Returns the claims about an entry that a node has.
@@ -94,6 +99,9 @@ pub fn claims(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<EntryClaim
             claims.push(EntryClaim::Applied(index <= status.last_applied));
         }
     }
+    let is_in_force = node.status.as_ref().is_some_and(|it| it.configuration_index == index);
+    claims.extend(is_in_force.then_some(EntryClaim::InForce));
+    claims.extend(repeated(node, index).map(EntryClaim::Repeats));
     // A node that is down has lost what it had not flushed.
     let keeps = |other: &&Node| other.is_up() || other.status.as_ref().is_some_and(|its| index <= its.durable_index);
     let holders = cluster.nodes().filter(|other| other.entry(index) == node.entry(index));
@@ -110,6 +118,13 @@ impl Display for EntryClaim {
             EntryClaim::Known(is_so) => (*is_so, "known to this node as committed (§5.3, §5.4.2)"),
             EntryClaim::Applied(is_so) => (*is_so, "applied to this node's queues (§5.3)"),
             EntryClaim::InLogs(holders) => return write!(f, "in the logs of {}", node_names(holders)),
+            EntryClaim::InForce => return f.write_str("This configuration is in force on this node."),
+            EntryClaim::Repeats(first) => {
+                return write!(
+                    f,
+                    "The client sent this write again. It is the same write as entry {first}."
+                );
+            }
         };
         write!(f, "{} {what}", if is_so { "✓" } else { "not yet" })
     }
@@ -118,14 +133,11 @@ impl Display for EntryClaim {
 /// Returns the lines that explain the entry at `index` of a node's log, beyond its [`claims`].
 pub fn about(node: &Node, index: LogIndex) -> Vec<String> {
     match (node.entry(index), &node.status) {
-        (Some(entry), _) => about_entry(node, index, entry),
-        (None, Some(status)) if index <= status.snapshot_index => vec![
-            format!(
-                "It replaces entries 1 to {}: they were committed, applied and then deleted (§7).",
-                status.snapshot_index
-            ),
-            "A follower that lacks some of them receives this snapshot instead (figure 13).".to_owned(),
-        ],
+        (Some(entry), _) => vec![format!("{entry}, added by the leader of {}", entry.term)],
+        (None, Some(status)) if index <= status.snapshot_index => vec![format!(
+            "It replaces entries 1 to {}: they were committed, applied and then deleted (§7).",
+            status.snapshot_index
+        )],
         _ if index <= node.snapshot_index => vec!["In the past, the page shows only the end of a long log.".to_owned()],
         _ => vec!["This node does not have it.".to_owned()],
     }
@@ -148,33 +160,27 @@ pub fn repeated(node: &Node, index: LogIndex) -> Option<LogIndex> {
     same.next()
 }
 
-fn about_entry(node: &Node, index: LogIndex, entry: &Entry<Command>) -> Vec<String> {
-    let mut lines = vec![format!("{entry}, added by the leader of {}", entry.term)];
-    if matches!(
-        entry.payload,
-        Payload::Command(Command::OpenSession { .. } | Command::OpenKeyedSession { .. })
-    ) {
-        lines.push(
-            "With a session, the cluster recognizes writes that a client sends again, and applies them once (§8)."
-                .to_owned(),
-        );
-    }
-    if let Payload::Configuration(configuration) = &entry.payload {
-        lines.push(purpose(configuration).to_owned());
-        if node
-            .status
-            .as_ref()
-            .is_some_and(|status| status.configuration_index == index)
-        {
-            lines.push("This configuration is in force on this node: it is the last one in its log (§6).".to_owned());
-        }
-    }
-    if let Some(first) = repeated(node, index) {
-        lines.push(format!(
-            "The client got no answer and sent this write again. It is the same write as entry {first}, and counts once (§8)."
-        ));
-    }
-    lines
+/// Returns what an entry of this kind is for, among nodes that follow all rules.
+pub fn in_general(cluster: &Cluster, node: &Node, index: LogIndex) -> Option<InGeneral> {
+    let is_session =
+        |command: &Command| matches!(command, Command::OpenSession { .. } | Command::OpenKeyedSession { .. });
+    let (text, is_added) = match node.entry(index).map(|entry| &entry.payload) {
+        Some(Payload::Configuration(members)) => (purpose(members), members.is_changing() && !members.is_joint),
+        Some(Payload::Command(command)) if is_session(command) || repeated(node, index).is_some() => (
+            "With a session, the cluster recognizes writes that a client sends again, and applies them once (§8).",
+            false,
+        ),
+        None if is_in_snapshot(node, index) => (
+            "A follower that lacks some of them receives this snapshot instead (figure 13).",
+            false,
+        ),
+        _ => return None,
+    };
+    Some(InGeneral {
+        text: text.to_owned(),
+        is_added,
+        rules_off: cluster.rules.ablated(),
+    })
 }
 
 fn purpose(configuration: &Configuration) -> &'static str {
@@ -212,12 +218,8 @@ mod tests {
         let node = cluster.nodes().next().unwrap();
         assert_eq!(repeated(node, LogIndex(3)), Some(LogIndex(1)));
         assert_eq!(repeated(node, LogIndex(2)), None);
-        let lines = about(node, LogIndex(3));
-        assert!(
-            lines
-                .iter()
-                .any(|line| line.contains("the same write as entry 1, and counts once")),
-            "{lines:?}"
-        );
+        assert!(claims(&cluster, node, LogIndex(3)).contains(&EntryClaim::Repeats(LogIndex(1))));
+        let general = in_general(&cluster, node, LogIndex(3)).unwrap();
+        assert!(general.text.contains("applies them once") && general.reservation().is_none());
     }
 }

@@ -4,7 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use raft_core::{NodeId, Role, Term};
 use story::cluster::{Cluster, Node};
-use story::diagnosis::{lacks_data, may_follow, shortage, takes_part};
+use story::diagnosis::{can_foresee, lacks_data, may_follow, shortage, takes_part};
 use story::quorum::{Majorities, Tally};
 
 /// Whether writes can be committed, with the reason.
@@ -25,6 +25,8 @@ pub struct AvailabilityClaim {
     pub condition: Condition,
     /// The voters that run, are not paused, and have their data and disk space.
     pub working: Majorities,
+    /// Whether it also says that pushes wait, if there is no majority. With a rule off, fewer nodes may suffice.
+    pub foresees: bool,
 }
 
 /// What working nodes and open links allow.
@@ -68,7 +70,11 @@ pub fn availability(cluster: &Cluster) -> Availability {
         Some(leader) if !would_follow(cluster, leader).is_enough() => Condition::LeaderLacksMajority(leader.id),
         Some(leader) => Condition::Led(leader.id),
     };
-    let claim = AvailabilityClaim { condition, working };
+    let claim = AvailabilityClaim {
+        condition,
+        working,
+        foresees: can_foresee(cluster),
+    };
     Availability {
         is_available: match condition {
             Condition::PartlyShown(hidden) => lacking.count + hidden >= lacking.needed,
@@ -100,6 +106,9 @@ impl Display for AvailabilityClaim {
                 write!(f, "{runs} of {all} run, {hidden} not shown, {needed} needed")
             }
             (Condition::NoneHasRun, _) => f.write_str("unavailable: no node runs; pushes wait"),
+            (Condition::TooFew | Condition::TooFewWithData | Condition::Split, _) if !self.foresees => {
+                write!(f, "no majority: {working}")
+            }
             (Condition::TooFewWithData, None) => {
                 write!(f, "unavailable: {runs} of {all} run with their data, {needed} needed")
             }
@@ -146,6 +155,8 @@ pub enum Outlook {
     MayFinish,
     /// It has committed its whole log, and cannot commit entries that it appends from now on.
     NothingNew,
+    /// A rule is off, so the page cannot say.
+    Unknown,
 }
 
 /// Describes a node that leads beside the leader: it does not know a later term yet, or both were elected in one term.
@@ -162,6 +173,8 @@ pub fn second_leader(cluster: &Cluster) -> Option<SecondLeader> {
         .find(|node| node.role() == Some(Role::Leader) && Some(node.id) != beside)?;
     let outlook = if leader.is_some_and(|leader| leader.term() == old.term()) {
         Outlook::SameTerm
+    } else if !can_foresee(cluster) {
+        Outlook::Unknown
     } else if would_follow(cluster, old).is_enough() {
         Outlook::MayBeFollowed
     } else if old.status.as_ref()?.commit_index < old.last_index() {
@@ -185,6 +198,7 @@ impl Display for SecondLeader {
             (Outlook::SameTerm | Outlook::MayBeFollowed, _) => "a majority may still follow it",
             (Outlook::MayFinish, _) => "it can at most finish earlier writes",
             (Outlook::NothingNew, _) => "it cannot commit a new write",
+            (Outlook::Unknown, _) => "a rule is off",
         };
         let also = if self.beside.is_some() { "also " } else { "" };
         write!(f, "{node} ({term}) {also}believes that it leads; {outlook}")

@@ -19,6 +19,8 @@ pub enum CaptionClaim {
     Outdated,
     /// Its vote does not count.
     Listens,
+    /// It is a learner, and counts all the same, because that rule is off.
+    CountsAsLearner,
     /// It is a candidate.
     Candidate,
     /// All its links are cut.
@@ -72,6 +74,9 @@ pub fn caption_claim(cluster: &Cluster, node: &Node, timers_at: Option<Instant>)
         _ if node.paused => CaptionClaim::Paused,
         Some(Role::Leader) if outdated_by(cluster, node).is_some() => CaptionClaim::Outdated,
         Some(Role::Leader) => CaptionClaim::Leads,
+        _ if node.non_voter() == Some(trace::NonVoter::Learner) && !cluster.rules.learners_do_not_count => {
+            CaptionClaim::CountsAsLearner
+        }
         _ if node.non_voter().is_some() => CaptionClaim::Listens,
         Some(Role::Candidate) => CaptionClaim::Candidate,
         _ if timers_at.is_none() && cluster.is_isolated(node.id) => CaptionClaim::CutOff,
@@ -90,6 +95,7 @@ impl CaptionClaim {
             CaptionClaim::Leads => ("leader".to_owned(), String::new()),
             CaptionClaim::Outdated => ("old leader".to_owned(), "does not know it yet".to_owned()),
             CaptionClaim::Listens => ("learner".to_owned(), "has no vote".to_owned()),
+            CaptionClaim::CountsAsLearner => ("learner".to_owned(), String::new()),
             CaptionClaim::Candidate => ("candidate".to_owned(), String::new()),
             CaptionClaim::CutOff => ("cut off".to_owned(), String::new()),
             CaptionClaim::AsksAround => ("pre-vote".to_owned(), String::new()),

@@ -86,14 +86,6 @@ pub fn sides(cluster: &Cluster) -> Vec<SideClaim> {
 
 /// Returns the neighbours that have a wall around them.
 pub fn walls(cluster: &Cluster) -> Vec<Group> {
-    if std::env::var("OLD").is_ok() {
-        let s = cluster.sides();
-        let open = (0..s.len()).max_by_key(|p| s[*p].nodes.len());
-        return (0..s.len())
-            .filter(|p| Some(*p) != open)
-            .flat_map(|p| groups(cluster, &s[p].nodes))
-            .collect();
-    } // TEMP
     let walled = sides(cluster).into_iter().filter(|side| side.border == Border::Wall);
     walled.map(|side| side.group).collect()
 }

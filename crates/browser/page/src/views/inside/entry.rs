@@ -1,4 +1,4 @@
-//! The card of an entry: the nodes that have stored it, the nodes that have confirmed it, and the state of its commit.
+//! The card of an entry: the nodes that have stored it, what the leader knows of that, and the state of its commit.
 
 use leptos::prelude::*;
 use raft_core::{LogIndex, NodeId};
@@ -29,12 +29,14 @@ pub(super) fn body(id: NodeId, index: LogIndex) -> AnyView {
         Some((
             entry::about(node, index),
             claims.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            entry::in_general(cluster, node, index),
         ))
     });
     view! {
-        {move || current(lines).map(|(about, _)| parts::paragraphs(about))}
+        {move || current(lines).map(|(about, ..)| parts::paragraphs(about))}
         {commit(Some((id, index)))}
-        <div class="entry-facts">{move || current(lines).map(|(_, claims)| parts::paragraphs(claims))}</div>
+        <div class="entry-facts">{move || current(lines).map(|(_, claims, _)| parts::paragraphs(claims))}</div>
+        {move || current(lines).and_then(|(.., general)| general).map(|it| parts::in_general(&it, String::new()))}
     }
     .into_any()
 }
@@ -71,8 +73,8 @@ pub(super) fn commit(selected: Option<LogCell>) -> AnyView {
 /// Lists the nodes whose copies are of one kind.
 fn copies(all: &[(NodeId, Copy)], kind: Copy, selected: Option<LogCell>) -> Option<AnyView> {
     let (class, name) = match kind {
-        Copy::Counted => ("counted", "stored and confirmed"),
-        Copy::There => ("there", "stored, not confirmed"),
+        Copy::Counted => ("counted", "stored, known to the leader"),
+        Copy::There => ("there", "stored, not known to the leader"),
         Copy::Missing => ("missing", "not stored"),
         Copy::Down => ("down", "crashed"),
     };

@@ -12,7 +12,7 @@ use crate::model::{Command, Model};
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
 use crate::state::inside::election::{Vote, tally, votes};
-use crate::state::inside::node::{details, in_memory, on_disk, question_of_detail, recovered};
+use crate::state::inside::node::{Keeping, details, in_memory, on_disk, question_of_detail, recovered};
 use crate::state::inside::selection::Selection;
 use crate::state::why;
 use crate::views::asking;
@@ -46,19 +46,12 @@ pub(super) fn body(id: NodeId) -> AnyView {
             String::new()
         }
     });
-    let kept = says(|model, node| {
-        if node.is_in_memory() && !model.shows_past() {
-            "only in memory here: a crash erases it"
-        } else {
-            "survives a crash (figure 2)"
-        }
-        .to_owned()
-    });
+    let kept = says(|model, node| Keeping::of(model.shown(), node).text().to_owned());
     let lost = says(|_, node| {
         if node.is_up() {
             "a crash erases it"
         } else {
-            "lost in the crash"
+            "gone: the node does not run"
         }
         .to_owned()
     });

@@ -1,6 +1,7 @@
 //! What all cards consist of: a frame, and rows whose values can be asked about and light their entries.
 
 use leptos::prelude::*;
+use page_protocol::InGeneral;
 use story::cards::{Field, LogCell};
 use web_sys::{FocusEvent, PointerEvent};
 
@@ -49,6 +50,15 @@ pub(super) fn paragraphs(lines: Vec<String>) -> AnyView {
         .map(|line| view! { <p>{line}</p> })
         .collect_view()
         .into_any()
+}
+
+/// Sets a statement about Raft in general apart from the claims about this run.
+pub(super) fn in_general(statement: &InGeneral, source: String) -> AnyView {
+    view! {
+        <p class="in-general"><b>{statement.scope()}</b>" "<span>{statement.text.clone()}</span>" "<small>{source}</small></p>
+        {statement.reservation().map(|text| view! { <p class="bad">{text}</p> })}
+    }
+    .into_any()
 }
 
 /// Lights these entries in the logs.

@@ -20,11 +20,7 @@ pub(super) fn in_short(rule: RuleUse) -> AnyView {
 }
 
 fn words(rule: &RuleUse) -> AnyView {
-    view! {
-        <p class="in-general"><b>{rule.scope()}</b>" "<span>{rule.rule.clone()}</span>" "<small>{rule.source.to_string()}</small></p>
-        {rule.reservation().map(|text| view! { <p class="bad">{text}</p> })}
-    }
-    .into_any()
+    super::parts::in_general(&rule.in_general(), rule.source.to_string())
 }
 
 fn checks(rule: &RuleUse) -> AnyView {

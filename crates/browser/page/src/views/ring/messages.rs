@@ -13,11 +13,11 @@ use web_sys::CanvasRenderingContext2d;
 use super::free_room::Room;
 use super::geometry::{ASPECT, centre_of, node_radius};
 use super::picture::{DRAWN, Picture};
-use super::wall_geometry::{Group, walled_groups};
 use crate::shell::browser;
 use crate::shell::frames;
 use crate::shell::host::model;
 use crate::shell::language::translated;
+use crate::state::ring::cuts::{Group, walls};
 use crate::views::common::canvas::{self, Palette};
 
 /// The most messages that are drawn at once.
@@ -52,10 +52,9 @@ struct Ways {
 impl Ways {
     fn new(cluster: &Cluster) -> Ways {
         let count = cluster.nodes().count();
-        let sides = cluster.sides();
         Ways {
             count,
-            walls: walled_groups(&sides, count),
+            walls: walls(cluster),
         }
     }
 

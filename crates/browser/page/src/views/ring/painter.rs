@@ -17,6 +17,7 @@ use crate::shell::browser;
 use crate::shell::frames;
 use crate::shell::host::model;
 use crate::state::ring::captions::{time_left, timer_scale};
+use crate::state::ring::cuts::{self, CutMark};
 use crate::views::common::canvas::{self, Palette};
 
 /// Starts to draw the ring in each frame.
@@ -73,10 +74,8 @@ fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, cluster: &
         leader.role() == Some(Role::Leader) && known == Some(leader.id) && node.term() == leader.term()
     };
     // No line crosses a wall.
-    let sides = cluster.sides();
-    let are_apart = |one: &Node, other: &Node| {
-        (sides.iter()).any(|side| side.nodes.contains(&one.id) != side.nodes.contains(&other.id))
-    };
+    let walls = cuts::walls(cluster);
+    let are_apart = |one: &Node, other: &Node| walls.iter().any(|wall| wall.separates(one.id, other.id));
     let linked = || cluster.nodes().filter(|node| !node.is_removed());
     for one in linked() {
         for other in linked().filter(|other| other.id > one.id && !are_apart(one, other)) {
@@ -98,6 +97,46 @@ fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, cluster: &
     }
     context.set_global_alpha(1.0);
     canvas::dashes(context, &[]);
+    context.set_stroke_style_str(&palette.bad);
+    context.set_line_width(2.0);
+    for mark in cuts::marks(cluster, &walls) {
+        paint_mark(context, mark, count, width);
+    }
+}
+
+/// Draws a cross on a link that is cut both ways, and an arrow that runs into a bar on one that is cut one way.
+fn paint_mark(context: &CanvasRenderingContext2d, mark: CutMark, count: usize, width: f64) {
+    /// A line, from one place to another. Each is so far along the link and so far across it, in sizes of the mark.
+    type Stroke = [(f64, f64); 2];
+    const CROSS: &[Stroke] = &[[(-1.0, -1.0), (1.0, 1.0)], [(-1.0, 1.0), (1.0, -1.0)]];
+    const ARROW_AND_BAR: &[Stroke] = &[
+        [(-3.0, 0.0), (0.6, 0.0)],
+        [(-0.5, -0.9), (0.6, 0.0)],
+        [(-0.5, 0.9), (0.6, 0.0)],
+        [(1.3, -1.4), (1.3, 1.4)],
+    ];
+    let (from, to, strokes) = match mark {
+        CutMark::Both(one, other) => (one, other, CROSS),
+        CutMark::OneWay(from, to) => (from, to, ARROW_AND_BAR),
+    };
+    let ((x0, y0), (x1, y1)) = (centre(from, count, width), centre(to, count, width));
+    let scale = 0.16 * node_radius(count) * width / (x1 - x0).hypot(y1 - y0);
+    // In a ring with an even number of nodes, several links meet in the middle.
+    let middle = if 2 * usize::from(from.0.abs_diff(to.0)) == count {
+        0.4
+    } else {
+        0.5
+    };
+    let place = |(along, across): (f64, f64)| {
+        let (along, across) = (middle + along * scale, across * scale);
+        (
+            x0 + (x1 - x0) * along - (y1 - y0) * across,
+            y0 + (y1 - y0) * along + (x1 - x0) * across,
+        )
+    };
+    for [start, end] in strokes {
+        canvas::line(context, place(*start), place(*end));
+    }
 }
 
 /// Draws an arc around each running node: the time that is left on its election timer. Where that would flicker, and

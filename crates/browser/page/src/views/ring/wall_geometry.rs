@@ -4,42 +4,9 @@ use std::f64::consts::PI;
 
 use js_sys::Math;
 use raft_core::NodeId;
-use story::cluster::Side;
 
 use super::geometry::{RADIUS, angle_of, around, node_radius};
-
-/// Neighbours in the ring that are on one side.
-#[derive(Clone, Copy)]
-pub(crate) struct Group {
-    /// The number of the first, clockwise.
-    first: usize,
-    pub(crate) length: usize,
-    /// All nodes of the ring.
-    pub(crate) count: usize,
-}
-
-/// Returns the groups of a side, in a ring of `count` nodes.
-pub(crate) fn groups(side: &Side, count: usize) -> impl Iterator<Item = Group> {
-    let has = move |number: usize| side.nodes.contains(&NodeId(((number - 1) % count + 1) as u8));
-    let firsts = (1..=count).filter(move |number| has(*number) && !has(number + count - 1));
-    firsts.map(move |first| Group {
-        first,
-        length: (first..first + count).take_while(|number| has(*number)).count(),
-        count,
-    })
-}
-
-/// Returns the position of the side that needs no wall of its own: the largest.
-pub(crate) fn open_side(sides: &[Side]) -> Option<usize> {
-    (0..sides.len()).max_by_key(|position| sides[*position].nodes.len())
-}
-
-/// Returns the groups that have a wall around them.
-pub(crate) fn walled_groups(sides: &[Side], count: usize) -> Vec<Group> {
-    let open = open_side(sides);
-    let walled = (0..sides.len()).filter(|position| Some(*position) != open);
-    walled.flat_map(|position| groups(&sides[position], count)).collect()
-}
+use crate::state::ring::cuts::Group;
 
 impl Group {
     /// Returns the direction of its middle, and half of the angle that it takes.
@@ -69,8 +36,10 @@ impl Group {
             let turn = angle_of(f64::from(id.0), self.count) - self.angles().0;
             RADIUS * Math::cos(turn) - self.depth()
         };
+        let is_between = self.separates(from, to);
         let (from, to) = (behind_wall(from), behind_wall(to));
-        (from * to < 0.0).then(|| from / (from - to))
+        // In a large ring, the wall bends around the nearest neighbours.
+        is_between.then(|| if from * to < 0.0 { from / (from - to) } else { 0.5 })
     }
 }
 

@@ -11,13 +11,14 @@ use web_sys::Element;
 
 use crate::shell::browser;
 use crate::state::ring::count::{Count, Counted, count};
+use crate::state::ring::cuts::{self, Group};
 use crate::state::stage::log_table;
 use crate::views::common::canvas;
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{Item, Text, current, item, list};
 use crate::views::ring::free_room::{self, Point, Room};
 use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
-use crate::views::ring::wall_geometry::{Group, are_on_one_side, walled_groups};
+use crate::views::ring::wall_geometry::are_on_one_side;
 
 /// What a count must not cover, besides the nodes.
 const TAKEN: &str = ".node-more, .side-size, .you, .tickets, .you-says, .ring-stage:has(.walls[hidden]) .link.cut span";
@@ -42,10 +43,7 @@ pub(crate) fn Counts(source: Source) -> impl IntoView {
     let (all, layer) = (Memo::new(move |_| source.watch(shown)), NodeRef::<Div>::new());
     let arrange = move || {
         let layer = layer.try_get_untracked()??;
-        place_all(
-            &layer,
-            &source.peek(|screen| walled_groups(&screen.cluster.sides(), screen.cluster.nodes().count())),
-        )
+        place_all(&layer, &source.peek(|screen| cuts::walls(screen.cluster)))
     };
     free_room::keep_arranged(source, Signal::derive(move || !all.read().is_empty()), Rc::new(arrange));
     let counts = list(Box::new(move || {

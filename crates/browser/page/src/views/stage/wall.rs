@@ -7,18 +7,16 @@ use js_sys::Math;
 use leptos::html::Div;
 use leptos::prelude::*;
 use story::Suggestion;
-use story::cluster::Side;
-use story::diagnosis::strength;
 use web_sys::{Element, MouseEvent};
 
 use crate::model::Command;
 use crate::shell::browser;
 use crate::shell::host::send;
+use crate::state::ring::cuts::{self, Border, Group, SideClaim};
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, flag, item, list, text};
 use crate::views::ring::free_room::{self, Room};
 use crate::views::ring::geometry::{ASPECT, RADIUS, around, node_radius};
-use crate::views::ring::wall_geometry::{Group, groups, open_side, walled_groups};
 
 /// How far from the middle a wall ends, as a part of the stage's width.
 const OUTSIDE: f64 = 0.58;
@@ -54,39 +52,27 @@ pub(crate) fn CutButton() -> impl IntoView {
 /// The walls, and the size of each side.
 #[component]
 pub(crate) fn Walls(source: Source) -> impl IntoView {
-    let shown = Memo::new(move |_| {
-        source.read(|screen| {
-            let cluster = screen.cluster;
-            let mut sides = cluster.sides();
-            // A node that has crashed makes no majority.
-            sides
-                .iter_mut()
-                .for_each(|side| side.voters = strength(cluster, &side.nodes));
-            (sides, cluster.nodes().count())
-        })
-    });
+    let shown = Memo::new(move |_| source.read(|screen| cuts::sides(screen.cluster)));
     let outlines = move |is_closed: bool| {
         text(move |_| {
-            let (sides, count) = &*shown.read();
-            let walled = walled_groups(sides, *count).into_iter();
-            walled.map(|group| outline(group, is_closed)).collect()
+            let sides = shown.read();
+            let walled = sides.iter().filter(|side| side.border == Border::Wall);
+            walled.map(|side| outline(side.group, is_closed)).collect()
         })
     };
     let labels = list(Box::new(move || {
-        let (sides, count) = &*shown.read();
-        (0..sides.len())
-            .filter_map(|position| label(sides, position, *count))
-            .collect()
+        let sides = shown.read();
+        sides.iter().map(|side| label(side, &sides)).collect()
     }));
     let layer = NodeRef::<Div>::new();
     let arrange = move || clear_labels(&layer.try_get_untracked()??.into());
     free_room::keep_arranged(
         source,
-        Signal::derive(move || !shown.read().0.is_empty()),
+        Signal::derive(move || !shown.read().is_empty()),
         Rc::new(arrange),
     );
     view! {
-        <div class="walls" node_ref=layer hidden=flag(move |_| shown.read().0.is_empty())>
+        <div class="walls" node_ref=layer hidden=flag(move |_| shown.read().is_empty())>
             <svg viewBox=format!("-0.1 -0.1 1.2 {}", ASPECT + 0.2) aria-hidden="true">
                 <path class="ground" d=outlines(true) /><path class="wall" d=outlines(false) />
             </svg>
@@ -145,13 +131,11 @@ fn lone_label_radius(group: Group) -> f64 {
     group.depth().min(RADIUS - node_radius(group.count) - half)
 }
 
-fn label(sides: &[Side], position: usize, count: usize) -> Option<Item> {
-    let voters = sides[position].voters;
-    let longest = |side: &Side| groups(side, count).max_by_key(|group| group.length);
-    let own = longest(&sides[position])?;
-    let (x, y) = match sides.len() {
-        2 if open_side(sides) == Some(position) => {
-            let other = longest(&sides[1 - position])?;
+fn label(side: &SideClaim, sides: &[SideClaim]) -> Item {
+    let (voters, own, count) = (side.voters, side.group, side.group.count);
+    let (x, y) = match sides.iter().find(|other| *other != side) {
+        Some(other) if sides.len() == 2 && side.border == Border::Open => {
+            let other = other.group;
             let radius = match other.length {
                 1 => lone_label_radius(other) - LABEL_GAP - LABEL_WIDER * sideways(other),
                 _ => other.depth() - LABEL_GAP,
@@ -170,8 +154,16 @@ fn label(sides: &[Side], position: usize, count: usize) -> Option<Item> {
     } else {
         ("side-size few", "too few")
     };
-    let verdict = if own.length == 1 { "" } else { verdict };
-    Some(item(format!("{left} {top} {size} {class}"), move || {
+    let verdict = match side.border {
+        // No wall shows which nodes are meant.
+        Border::Marks => format!(
+            "({})",
+            Vec::from_iter(side.nodes.iter().map(|id| id.0.to_string())).join(" + ")
+        ),
+        _ if own.length == 1 => String::new(),
+        _ => verdict.to_owned(),
+    };
+    item(format!("{left} {top} {size} {class} {verdict}"), move || {
         view! { <p class=class style:left=left style:top=top><b>{size}</b>" "<span>{verdict}</span></p> }
-    }))
+    })
 }

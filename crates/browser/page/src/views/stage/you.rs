@@ -16,11 +16,12 @@ use crate::model::Command;
 use crate::shell::browser;
 use crate::shell::frames;
 use crate::shell::host::{model, send};
+use crate::state::ring::cuts::{self, Group};
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
 use crate::views::ring::free_room::{self, Room};
 use crate::views::ring::geometry::{ASPECT, LARGE_MAX, angle_of, around, centre_of, node_radius};
-use crate::views::ring::wall_geometry::{Group, are_on_one_side, walled_groups};
+use crate::views::ring::wall_geometry::are_on_one_side;
 
 /// How far *You* stand to the side of their node, in radians: usually, and at the top of a ring with few nodes.
 const ASIDE: (f64, f64) = (0.45, 0.62);
@@ -85,7 +86,7 @@ pub(crate) fn You(source: Source) -> impl IntoView {
             place.set(free);
             return Some(true);
         }
-        let walls = source.peek(|screen| walled_groups(&screen.cluster.sides(), screen.cluster.nodes().count()));
+        let walls = source.peek(|screen| cuts::walls(screen.cluster));
         clear_tickets(&you, free?, &walls)
     };
     let is_needed = Signal::derive(move || {
@@ -247,9 +248,7 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
     // The button has no size while it is hidden.
     let half = |px: i32| f64::from(px.max(BUTTON_PX_MIN)) / 2.0;
     let half = (half(you.offset_width()), half(you.offset_height()));
-    let (walls, in_parts) = (walled_groups(&cluster.sides(), count), |(x, y): Point| {
-        (x / stage_px, y / stage_px)
-    });
+    let (walls, in_parts) = (cuts::walls(cluster), |(x, y): Point| (x / stage_px, y / stage_px));
     let is_allowed = |(x, y): Point| {
         let is_in_sight = (x - stage_px / 2.0).abs() + half.0 < space_px / 2.0 && y > 0.0 && y < stage_px * ASPECT;
         is_in_sight && are_on_one_side(&walls, in_parts((x, y)), wanted)

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use node::Node;
 use node::protocol::{NodeEvent, Status};
-use raft_core::{Configuration, Event, Instant, LogIndex, NodeId, Role, Term};
+use page::state::logs::entry::write_of;
+use raft_core::{Configuration, Event, Instant, LogIndex, NodeId, Role, Rules, Term};
 use recorder::ScenarioCuts;
 use test_kit::truth::{Truth, is_quorum, needed};
 use trace::{RunEvent, RunEventKind};
@@ -19,6 +20,8 @@ pub(super) struct State {
     pub(super) has_queue: bool,
     pub(super) cut: Vec<NodeId>,
     boot: u32,
+    /// For each entry after the snapshot that has a client's write: its session and its number.
+    writes: Vec<Option<(ftqueue::SessionId, ftqueue::Sequence)>>,
 }
 
 #[derive(Default)]
@@ -52,8 +55,8 @@ pub(super) struct Ledger {
     /// Each status that a node has had, timers included.
     pub(super) truth: Truth<Status>,
     members: Vec<Member>,
-    /// Whether the rule for majorities is off.
-    is_halved: bool,
+    /// The rules that the nodes follow.
+    pub(super) rules: Rules,
     /// The term of each committed entry; 0 if it is unknown.
     committed: Vec<Term>,
     pub(super) commits: Vec<Commit>,
@@ -96,7 +99,17 @@ impl State {
             has_queue: node.queues().queues().len() > 0 || view.log.iter().any(creates),
             cut,
             boot: node.boot_number(),
+            writes: view.log.iter().map(write_of).collect(),
         }
+    }
+
+    pub(super) fn has_same_write(&self, one: LogIndex, other: LogIndex) -> bool {
+        let write = |index: LogIndex| {
+            *self
+                .writes
+                .get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)?
+        };
+        write(one).is_some() && write(one) == write(other)
     }
 
     /// Returns the term of an entry that the log or the snapshot has; 0 if it is unknown.
@@ -144,12 +157,12 @@ impl Ledger {
 
     /// Returns how many of these voters a decision needs.
     pub(super) fn needed(&self, voters: usize) -> usize {
-        needed(voters, self.is_halved)
+        needed(voters, !self.rules.full_majority)
     }
 
     /// Reports whether these nodes suffice for a decision.
     pub(super) fn is_quorum(&self, configuration: &Configuration, has: impl Fn(NodeId) -> bool) -> bool {
-        is_quorum(configuration, self.is_halved, has)
+        is_quorum(configuration, !self.rules.full_majority, has)
     }
 
     /// Notes what the files of a node that is down hold.
@@ -160,7 +173,7 @@ impl Ledger {
         member.has_memory &= starts_as.is_some();
         member.states.truncate(member.has_memory.into());
         let Some(node) = starts_as else { return };
-        self.is_halved = !node.rules().full_majority;
+        self.rules = node.rules();
         let disk = State::of(node, Vec::new(), member.memory());
         for (index, term) in (1..).map(LogIndex).zip(&disk.terms) {
             self.flushed.entry((id, index, *term)).or_insert(at);
@@ -196,7 +209,7 @@ impl Ledger {
             let cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
             if self.look_at(at, id, node, cut) {
                 changed.insert(id);
-                self.is_halved = !node.rules().full_majority;
+                self.rules = node.rules();
             }
         }
         for event in events {

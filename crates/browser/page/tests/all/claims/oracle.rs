@@ -11,7 +11,7 @@ use page::state::logs::commit::{CommitClaim, Copy, why};
 use page::state::logs::entry::{self, EntryClaim};
 use page::state::queue::no_queues::{NoQueues, no_queues};
 use page::state::ring::availability::{Condition, Outlook, availability, second_leader};
-use raft_core::{Configuration, Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{Configuration, Instant, LogIndex, NodeId, Role, Rules, Term};
 use story::Shortage;
 use story::behind::behind;
 use story::cluster::{Cluster, EntryMark};
@@ -62,10 +62,6 @@ impl Promises {
                 findings.require(has_it, "future", &|| format!("NeverLost, but {id} lacks entry {index}"));
             }
         }
-    }
-
-    fn nothing_is_committed(&mut self, ledger: &Ledger) {
-        self.unavailable = Some(self.unavailable.unwrap_or(ledger.committed()).min(ledger.committed()));
     }
 
     fn nobody_commits(&mut self, ledger: &Ledger) {
@@ -209,7 +205,7 @@ impl<'a> Oracle<'a> {
         };
         self.findings
             .require(is_right, "top line", &|| format!("Leader {named:?}"));
-        if !now.is_available {
+        if now.text.starts_with("unavailable") {
             self.promises.nobody_commits(ledger);
         }
     }
@@ -243,6 +239,7 @@ impl<'a> Oracle<'a> {
                             .is_some_and(|other| other != id && leads(other, claim.term).is_some());
                     }
                     Outlook::MayBeFollowed => return ledger.has_followers(id),
+                    Outlook::Unknown => return ledger.rules != Rules::default(),
                     Outlook::MayFinish => last_index,
                     Outlook::NothingNew => commit_index,
                 };
@@ -382,6 +379,8 @@ impl<'a> Oracle<'a> {
                         EntryClaim::Committed => is_committed,
                         EntryClaim::Known(it) => *it == knows,
                         EntryClaim::Applied(it) => *it == has_applied,
+                        EntryClaim::InForce => states.iter().any(|it| it.status.configuration_index == index),
+                        EntryClaim::Repeats(first) => states.iter().any(|it| it.has_same_write(*first, index)),
                         EntryClaim::InLogs(holders) => {
                             let has = |state: &State| state.status.snapshot_index < index && state.has(index, term);
                             let is_listed = |id: &NodeId| holders.contains(id) || !ledger.running(*id).is_some_and(has);
@@ -440,8 +439,18 @@ impl<'a> Oracle<'a> {
         let is_leader = |id| named == Some(id);
         Some(match claim {
             CommitClaim::TransferAdvice | CommitClaim::SelectOne => true,
-            CommitClaim::NeedsVotes => ledger.needed(5) == 3,
-            CommitClaim::NoLeader => ledger.leaders().all(|(id, _)| !ledger.has_followers(id)),
+            CommitClaim::NeedsVotes => ledger.rules.full_majority,
+            CommitClaim::RuleIsOff => ledger.rules != Rules::default(),
+            CommitClaim::KnowsFewer(id) => {
+                let (leader, (index, _)) = (leader?, entry?);
+                is_leader(*id)
+                    && !ledger.is_quorum(&leader.status.configuration, |id| {
+                        knows_of(leader, id, index) && ledger.truth.states(id).all(|it| !it.is_rejoining)
+                    })
+            }
+            CommitClaim::NoLeader | CommitClaim::NobodyLeadsMajority => {
+                ledger.leaders().all(|(id, _)| !ledger.has_followers(id))
+            }
             &CommitClaim::NoMajority(Shortage::TooFew { count, needed, all }) => {
                 let tally = Tally { count, needed, all };
                 let counts = |voters: &Vec<NodeId>| is_count(ledger, tally, voters, |id| ledger.works(id));
@@ -482,8 +491,7 @@ impl<'a> Oracle<'a> {
                     (known().filter(never_rejoined).count()..=known().count()).contains(copies)
                         && *needed == ledger.needed(voters.len())
                 };
-                let is_named_rightly = ledger.needed(5) == 3 || !claim.to_string().contains("majority");
-                is_named_rightly && copies < needed && voter_sets(&leader.status.configuration).iter().any(fits)
+                copies < needed && voter_sets(&leader.status.configuration).iter().any(fits)
             }
             CommitClaim::OlderTerm(id, term) => {
                 let (status, (index, own)) = (&leader?.status, entry?);

@@ -1,8 +1,9 @@
 //! Connects the timeline with the runs: carries out gestures, explains the selected item, and paints.
 
 use node::protocol::{MessageId, NodeEvent};
+use page_protocol::{EventCard, InGeneral};
 use page_protocol::{FromRecorder, Gesture, LIVE, Tip, ViewRequest};
-use raft_core::{Event, Instant, LogIndex, NodeId};
+use raft_core::{Event, Instant, LogIndex, NodeId, Source};
 use serde_json::json;
 use timeline::{MarkKind, Subject, Surface};
 use trace::RunEventKind;
@@ -90,7 +91,7 @@ impl Recording {
     pub(crate) fn choose(&mut self, subject: Option<Subject>) {
         let lines = subject.as_ref().map(|subject| {
             let mut lines = vec![subject.when()];
-            lines.extend(subject.meaning());
+            lines.extend(subject.detail());
             if let Some((node, at)) = subject.node_and_instant() {
                 lines.extend(self.reasons(node, at));
             }
@@ -108,7 +109,17 @@ impl Recording {
                 let life = timeline::life(event_index, *index).into_iter().map(Subject::Mark);
                 lines.extend(life.map(|mark| format!("{}: {}", timeline::seconds(mark.at()), mark.title())));
             }
-            (subject.title(), lines)
+            let in_general = subject.in_general().map(|text| {
+                let run = self.run_at(self.run_shown(), subject.at());
+                InGeneral {
+                    is_added: text.ends_with(&format!("({})", Source::FtQueue)),
+                    rules_off: self
+                        .rules_at(run, &run.checked_run.tape.cluster_at(subject.at()))
+                        .ablated(),
+                    text,
+                }
+            });
+            (subject.title(), EventCard { lines, in_general })
         });
         self.view.grabbed = None;
         if let Some(Subject::Flight(flight)) = &subject {

@@ -11,6 +11,8 @@ use story::{Claim, Shortage};
 pub enum CommitClaim {
     /// No leader has a majority that would take new entries.
     NoLeader,
+    /// No leader has such a majority. A rule is off, so one may commit all the same.
+    NobodyLeadsMajority,
     /// No majority can work together.
     NoMajority(Shortage),
     /// A majority runs only together with nodes that have lost their disks.
@@ -37,6 +39,10 @@ pub enum CommitClaim {
     CountedInOwnTerm,
     /// Every later leader has the entry.
     NeverLost,
+    /// This leader knows of too few copies for a commit, as it does after its election.
+    KnowsFewer(NodeId),
+    /// The nodes lack a rule, so the page promises nothing.
+    RuleIsOff,
 
     /// The leader's entry at this index is not committed.
     NotCommitted(LogIndex),
@@ -96,11 +102,32 @@ pub enum CommitClaim {
     Violated,
 }
 
+impl CommitClaim {
+    /// Reports whether it follows from the rules of Raft, and not only from what the nodes have reported.
+    pub fn rests_on_rules(&self) -> bool {
+        use CommitClaim as C;
+        matches!(
+            self,
+            C::NoMajority(_)
+                | C::TooFewWithData
+                | C::NeedsVotes
+                | C::LastIsOwn(..)
+                | C::NothingNew
+                | C::CountedInOwnTerm
+                | C::NeverLost
+                | C::BothMajorities
+        )
+    }
+}
+
 impl Display for CommitClaim {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         use CommitClaim as C;
         match self {
             C::NoLeader => f.write_str("No leader, so no new write is committed."),
+            C::NobodyLeadsMajority => f.write_str("No node leads a majority."),
+            C::KnowsFewer(leader) => write!(f, "The present leader, {leader}, does not know of enough copies itself."),
+            C::RuleIsOff => f.write_str("In Raft, a committed entry is never lost. But this run lacks a rule."),
             C::NoMajority(shortage) => Claim::NoMajority(*shortage).fmt(f),
             C::TooFewWithData => f.write_str(
                 "Too few voters run with their data. The nodes that have lost their disks vote again only after a leader has admitted them.",
@@ -129,7 +156,7 @@ impl Display for CommitClaim {
             C::NotCommitted(index) => write!(f, "Why is entry {index} not committed?"),
             C::Copies { copies, needed } => write!(
                 f,
-                "As far as the leader knows, it is on {copies} of the {needed} disks that a majority needs."
+                "As far as the leader knows, it has {copies} of the {needed} copies that it needs."
             ),
             C::OlderTerm(leader, term) => write!(f, "{leader}: {}.", CommitHold::OlderTerm { term: *term }),
             C::NotAllCount => f.write_str("A majority has acknowledged it, but the leader does not count all of these copies yet."),

@@ -1,6 +1,7 @@
 //! Judges the words at each node, and the sentence about a change of the members.
 
 use node::protocol::AdminRequest;
+use page::state::inside::node::Keeping;
 use page::state::ring::captions::{CaptionClaim, caption_claim};
 use page::state::ring::count::{Counted, count};
 use raft_core::{NodeId, Role, Standing};
@@ -17,6 +18,9 @@ impl Oracle<'_> {
         let timers_at = self.cluster.moment.as_ref().map(|moment| moment.at);
         for node in self.cluster.nodes() {
             self.count(node);
+            let keeping = Keeping::of(self.cluster, node);
+            let is_true = (keeping == Keeping::Everything) == ledger.rules.persist_vote;
+            self.findings.judge(&keeping, &keeping.text(), is_true);
             let Some(claim) = caption_claim(self.cluster, node, timers_at) else {
                 continue;
             };
@@ -32,8 +36,10 @@ impl Oracle<'_> {
                     status.role == Role::Leader && states.any(|other| other.status.term > status.term)
                 }
                 (CaptionClaim::Listens, Some(status)) => {
-                    status.is_rejoining || !voter_sets(configuration).concat().contains(&id)
+                    let counts = configuration.member(id).is_some() && !ledger.rules.learners_do_not_count;
+                    status.is_rejoining || !(counts || voter_sets(configuration).concat().contains(&id))
                 }
+                (CaptionClaim::CountsAsLearner, _) => configuration.standing(id) == Standing::Learner,
                 (CaptionClaim::Candidate, Some(status)) => status.role == Role::Candidate,
                 (CaptionClaim::CutOff, _) => {
                     let is_cut = |from, to| ledger.running(from).is_none_or(|state| state.cut.contains(&to));

@@ -53,8 +53,8 @@ impl Oracle<'_> {
         if let Headline::OutOfReach(_, lack) = claim {
             self.findings.judge(&lack, &words, true);
         }
-        if words.contains("the cluster waits") {
-            self.promises.nothing_is_committed(ledger);
+        if let Headline::NoMajority(_) = claim {
+            self.promises.nobody_commits(ledger);
         }
     }
 
