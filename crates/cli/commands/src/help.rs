@@ -46,7 +46,7 @@ pub(crate) fn rules() -> String {
         .iter()
         .map(|rule| described(&format!("{} ({})", rule.name(), rule.source()), rule.meaning()));
     format!(
-        "Rules, with their sources (the Raft paper, Ongaro's dissertation, its errata, or FTQueue):\n{}\nExample:\n  ftq ablations --rule vote_once",
+        "Rules, with their sources:\n{}\nExample:\n  ftq ablations --rule vote_once",
         String::from_iter(lines)
     )
 }
