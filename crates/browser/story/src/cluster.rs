@@ -556,6 +556,13 @@ impl Node {
     /// Applies a change of the log, and drops the entries that the snapshot replaces now.
     fn change_log(&mut self, patch: Option<LogPatch>, snapshot_index: LogIndex) {
         if let Some(LogPatch { from, entries }) = patch {
+            // Without a rule, a node can replace entries that it has known to be committed.
+            let differs = |index: &LogIndex| {
+                let new = entries.get((index.0 - from.0) as usize);
+                self.entry(*index).is_some_and(|old| new != Some(old))
+            };
+            let replaced = (from.0..=self.committed.0).map(LogIndex).find(differs);
+            self.committed = replaced.map_or(self.committed, LogIndex::prev);
             if from <= self.snapshot_index || from > self.last_index().next() {
                 // A completely different log, which came with a snapshot.
                 self.log.clear();

@@ -48,8 +48,17 @@ pub enum Obstacle {
 }
 
 /// Reports whether the page may say what cannot happen. Each such statement rests on the rules of Raft, so it needs all of them.
+///
+/// It also rests on the cluster's configuration. After a loss of data, a node with another one may win by that.
 pub fn can_foresee(cluster: &Cluster) -> bool {
-    cluster.rules == Rules::default()
+    let may_win_otherwise = |node: &Node| {
+        let end = |node: &Node| (node.last_term(), node.last_index());
+        let may_vote = |voter: &Node| takes_part(voter) && cluster.are_linked(node.id, voter.id) && end(voter) <= end(node);
+        (node.status.as_ref()).is_some_and(|own| own.configuration != *cluster.configuration())
+            && takes_part(node)
+            && cluster.tally_for(node, &may_vote).is_enough()
+    };
+    cluster.rules == Rules::default() && (shortage(cluster).is_none() || !cluster.nodes().any(may_win_otherwise))
 }
 
 /// Reports whether a node handles messages.

@@ -154,7 +154,7 @@ fn on_headline(cluster: &Cluster) -> Click {
         Headline::Election(candidate, _) => ("an election", format!(" {candidate} ")),
         Headline::OutOfReach(..) => ("out of reach", "Why is the leader out of reach?".to_owned()),
         Headline::NoLeader | Headline::LacksData => ("no leader", "Why is there no leader?".to_owned()),
-        Headline::NoMajority(_) | Headline::Starting => ("no majority", "Why is there no majority?".to_owned()),
+        Headline::NoMajority(_) | Headline::FewVoters(_) | Headline::Starting => ("no majority", "Why is there no majority?".to_owned()),
     };
     let answer = match headline {
         Headline::NoMajority(shortage) => Claim::NoMajority(shortage).to_string(),

@@ -171,7 +171,10 @@ fn a_card_asserts_no_rule_that_is_switched_off() {
     {
         for card in cards_of_run(seed, Rules::without(rule)).0 {
             let title = trace::rules::title(rule);
-            assert!(card.in_general().reservation().is_some_and(|it| it.contains(title)), "{card:?}");
+            assert!(
+                card.in_general().reservation().is_some_and(|it| it.contains(title)),
+                "{card:?}"
+            );
             let held = card.checks.iter().filter(|it| it.holds);
             for text in held.clone().map(|it| &it.text).chain([&card.outcome]) {
                 let needs_rule = NEED_THEIR_RULE.iter().any(|it| it.0 == rule && text.contains(it.1));

@@ -16,7 +16,8 @@ impl Recording {
         if status.commit_index > status.snapshot_index || status.commit_index == status.last_index {
             return None;
         }
-        let mut known = self.commits_before_crashes(run, node.id, at).map(|(_, index)| index);
+        let kept = |(then, index)| self.run_at(run, at).event_index.kept(node.id, index, then, at);
+        let mut known = self.commits_before_crashes(run, node.id, at).map(kept);
         known.find(|index| *index > status.commit_index)
     }
 

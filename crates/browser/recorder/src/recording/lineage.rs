@@ -55,7 +55,11 @@ impl Recording {
     /// Returns the shown run and the shown instant.
     pub(crate) fn shown(&self) -> (&Run, Instant) {
         let run = self.run_shown();
-        let at = self.view.at.unwrap_or(Instant::NEVER).min(run.end());
+        let at = match self.view.at {
+            // While no node takes a step, the story still goes on.
+            Some(at) if run.is_at_rest() => at.min(self.end_of(run)),
+            at => at.unwrap_or(Instant::NEVER).min(run.end()),
+        };
         (run, at.max(self.first_known(run)))
     }
 

@@ -13,6 +13,8 @@ use super::{Branch, CHECKED_ON_TAPE, Run};
 
 /// Real nodes have carried out an action after this time, even on a busy machine.
 const UNDER_WAY_MAX: Duration = Duration::from_millis(1_000);
+/// While time stands still, each click moves it on by a few microseconds. This is enough for many clicks.
+const STOPPED_CLICKS_MAX: Duration = Duration(100);
 
 /// To which action an act of a branch belongs. Files and links store it.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -158,20 +160,27 @@ impl Run {
     }
 
     /// Returns the last recorded instant. A single node rests after it has answered, so its client gets the answer after its last step.
-    /// And a person can go on clicking while all nodes are down or paused.
+    /// And a person can go on clicking while all nodes are down or paused, or while time stands still.
     pub(super) fn recorded_until(&self) -> Instant {
         let tape = &self.checked_run.tape;
-        let running = || tape.members().filter_map(|id| tape.node(id));
+        let running = tape.members().filter_map(|id| tape.node(id));
         let Some(journal) = &self.journal else {
             return tape.reached();
         };
         let later = &journal.entries()[journal.until(tape.reached()).len()..];
         let is_answer = |(_, record): &&Entry| matches!(record, Record::Client(_, ClientEvent::Returned(_)));
         match (later.last(), later.iter().rfind(is_answer)) {
-            (Some((at, _)), _) if running().all(node::Node::is_paused) => *at,
-            (_, Some((at, _))) if running().count() == 1 => *at,
+            (Some((at, _)), _) if self.is_at_rest() || at.since(tape.reached()) < STOPPED_CLICKS_MAX => *at,
+            (_, Some((at, _))) if running.count() == 1 => *at,
             _ => tape.reached(),
         }
+    }
+
+    /// Reports whether all nodes are down or paused, and have no input that waits to be replayed.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        let tape = &self.checked_run.tape;
+        let mut running = tape.members().filter_map(|id| tape.node(id));
+        tape.next_at().is_none() && running.all(node::Node::is_paused)
     }
 
     /// Returns the acts that real nodes may not have carried out yet at an instant. Their clocks differ, and messages take time.

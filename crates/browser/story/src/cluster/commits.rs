@@ -29,7 +29,7 @@ impl Cluster {
 
     /// Returns the mark of a node's entry; `None` if its log has none at this index.
     pub fn mark(&self, node: &Node, index: LogIndex) -> Option<EntryMark> {
-        let (term, status) = (node.entry(index)?.term, node.status.as_ref()?);
+        let (entry, status) = (node.entry(index)?, node.status.as_ref()?);
         if node.is_up() && index <= status.last_applied {
             return Some(EntryMark::Applied);
         }
@@ -39,15 +39,15 @@ impl Cluster {
         if index > status.durable_index {
             return Some(EntryMark::Unflushed);
         }
-        // Two entries with the same index and term are the same entry (§5.3).
-        let witnesses = || {
-            let all = [node].into_iter().chain(self.nodes());
-            all.filter(|witness| witness.last_committed() >= index)
-        };
-        Some(match witnesses().find_map(|witness| witness.entry(index)) {
-            Some(committed) if committed.term == term => EntryMark::CommittedUnawares,
-            None if witnesses().next().is_some() => EntryMark::Undecided,
-            _ => EntryMark::Uncommitted,
+        // Without a rule, two nodes can have committed different entries here.
+        let witnesses = || [node].into_iter().chain(self.nodes()).filter(|witness| witness.last_committed() >= index);
+        let committed = || witnesses().filter_map(|witness| witness.entry(index));
+        Some(if committed().any(|it| it == entry) {
+            EntryMark::CommittedUnawares
+        } else if committed().next().is_none() && witnesses().next().is_some() {
+            EntryMark::Undecided
+        } else {
+            EntryMark::Uncommitted
         })
     }
 }

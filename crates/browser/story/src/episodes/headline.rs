@@ -7,7 +7,7 @@ use raft_core::{NodeId, Role};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{Lack, Shortage};
 use crate::diagnosis::{
-    count, has_unseen, is_starting, lack, lacks_data, may_follow, reaches_majority, shortage, works,
+    can_foresee, count, has_unseen, is_starting, lack, lacks_data, may_follow, reaches_majority, shortage, works,
 };
 
 /// The state of a cluster at an instant. `Display` formats it in English.
@@ -34,6 +34,8 @@ pub enum Headline {
     LacksData,
     /// No majority can work together.
     NoMajority(Shortage),
+    /// Likewise, but the page cannot say that writes wait: a rule is off, or a node counts other voters.
+    FewVoters(Shortage),
 }
 
 /// Returns the state of a cluster in the present or at any other instant.
@@ -42,8 +44,10 @@ pub fn headline(cluster: &Cluster) -> Headline {
         let starts = cluster.nodes().any(is_starting);
         return if starts {
             Headline::Starting
-        } else {
+        } else if can_foresee(cluster) {
             Headline::NoMajority(shortage)
+        } else {
+            Headline::FewVoters(shortage)
         };
     }
     let leaders = || cluster.nodes().filter(|node| node.role() == Some(Role::Leader));
@@ -103,6 +107,7 @@ impl Headline {
             Headline::OutOfReach(leader, Lack::OneWay) => format!("Too few links of {leader} work both ways."),
             Headline::NoLeader => "The node that waits the shortest will try first.".to_owned(),
             Headline::LacksData => "A node without data waits before it votes.".to_owned(),
+            Headline::FewVoters(shortage) => Headline::NoMajority(shortage).detail(),
             Headline::NoMajority(Shortage::TooFew { count: 0, .. }) => String::new(),
             Headline::NoMajority(Shortage::TooFew { count, needed, all }) => {
                 format!("It needs {needed} of {all} nodes, and has {count}.")
@@ -121,6 +126,7 @@ impl fmt::Display for Headline {
             Headline::OutOfReach(..) => f.write_str("The leader is out of reach"),
             Headline::NoLeader => f.write_str("No leader: an election is due"),
             Headline::LacksData => f.write_str("No leader: too few nodes have their data"),
+            Headline::FewVoters(_) => f.write_str("No majority of the voters"),
             Headline::NoMajority(_) => f.write_str("No majority: new writes wait"),
         }
     }

@@ -59,7 +59,7 @@ impl EventIndex {
     }
 
     /// Returns the last entry that a node has committed up to an instant, as one of the recent leaders. Entries that it
-    /// lacked at a later start do not count.
+    /// lacked at a later start, or has removed since, do not count.
     pub fn committed_by(&self, node: NodeId, at: Instant) -> LogIndex {
         /// How many commits are examined. Earlier ones are below those of later leaders.
         const RECENT: usize = 16;
@@ -72,8 +72,14 @@ impl EventIndex {
         else {
             return LogIndex::ZERO;
         };
-        let later = self.rare.range(self.rare.before(when)..self.rare.until(at));
-        later.fold(to, |kept, mark| match mark.kind {
+        self.kept(node, to, when, at)
+    }
+
+    /// Returns how far a node has kept the entries up to `last` from one instant to a later one.
+    pub fn kept(&self, node: NodeId, last: LogIndex, from: Instant, until: Instant) -> LogIndex {
+        let later = self.rare.range(self.rare.before(from)..self.rare.until(until));
+        later.fold(last, |kept, mark| match mark.kind {
+            MarkKind::Truncated { from: first } if mark.node == node && mark.at > from => kept.min(first.prev()),
             MarkKind::Booted { last_index } if mark.node == node => kept.min(last_index),
             _ => kept,
         })

@@ -54,7 +54,7 @@ pub fn node(node: &Node) -> &'static str {
 /// Returns the key for a node's number on the card of an entry.
 pub fn copy(copy: Copy) -> &'static str {
     match copy {
-        Copy::Counted => "counted",
+        Copy::Counted | Copy::CountedEarly => "counted",
         Copy::There => "uncounted",
         Copy::Missing => "missing",
         Copy::Down => "down",

@@ -4,7 +4,7 @@ mod claims;
 
 pub use claims::CommitClaim;
 use node::protocol::Status;
-use raft_core::{Instant, LogIndex, NodeId, Progress, Standing, Term};
+use raft_core::{Instant, LogIndex, NodeId, Progress, Rules, Standing, Term};
 use story::cluster::{Cluster, EntryMark, Node};
 use story::diagnosis::{can_foresee, lacks_data, shortage};
 
@@ -35,6 +35,8 @@ pub struct CommitExplanation {
 pub enum Copy {
     /// The leader knows that the node has the entry on its disk.
     Counted,
+    /// The leader counts the node, although the entry is not on its disk yet. That needs a rule to be off.
+    CountedEarly,
     /// The node has the entry, but it is not flushed, or the leader does not know about it yet.
     There,
     /// The node does not have the entry.
@@ -49,8 +51,8 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>
     if !can_foresee(cluster) {
         explanation.reasons.retain(|reason| !reason.rests_on_rules());
         match explanation.title {
-            CommitClaim::Committed(_) | CommitClaim::AllCommitted(_) => {
-                explanation.reasons.push(CommitClaim::RuleIsOff)
+            CommitClaim::Committed(_) | CommitClaim::AllCommitted(_) if cluster.rules != Rules::default() => {
+explanation.reasons.push(CommitClaim::RuleIsOff)
             }
             CommitClaim::NoLeader => explanation.title = CommitClaim::NobodyLeadsMajority,
             _ => {}
@@ -71,6 +73,10 @@ fn with_all_rules(cluster: &Cluster, now: Instant, selected: Option<(NodeId, Log
     let commit_index = cluster.commit_index();
     if commit_index > status.last_index {
         return Some(lacks_committed(cluster, leader));
+    }
+    if leader.last_committed() < commit_index && has_other_entry(cluster, leader, commit_index) {
+        let reasons = vec![CommitClaim::HasOtherEntry(leader.id, commit_index)];
+        return Some(CommitExplanation::held(leader.term(), CommitClaim::LeaderLacks, reasons, "Raft §5.4.1"));
     }
     if let Some(other) = selected.and_then(|(id, index)| other_entry(cluster, leader, cluster.node(id)?, index)) {
         return Some(other);
@@ -113,6 +119,13 @@ impl CommitExplanation {
         }
         self
     }
+}
+
+/// Reports whether the entry that the nodes know to be committed at an index is not the leader's.
+fn has_other_entry(cluster: &Cluster, leader: &Node, index: LogIndex) -> bool {
+    let witnesses = cluster.nodes().filter(|node| node.last_committed() >= index);
+    let committed = Vec::from_iter(witnesses.filter_map(|node| node.entry(index)));
+    !committed.is_empty() && leader.entry(index).is_some_and(|own| !committed.contains(&own))
 }
 
 fn lacks_committed(cluster: &Cluster, leader: &Node) -> CommitExplanation {
@@ -254,7 +267,9 @@ fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) ->
     };
     // A node can lose its disk after it has acknowledged the entry.
     let is_counted = |node: &Node| is_stored(leader, status, node.id, index) && !node.is_rejoining() && has_it(node);
+    let is_flushed = |node: &Node| node.status.as_ref().is_some_and(|its| index <= its.durable_index);
     let copy = |node: &Node| match node {
+        node if is_counted(node) && !cluster.rules.wait_for_fsync && !is_flushed(node) => Copy::CountedEarly,
         node if is_counted(node) => Copy::Counted,
         node if !node.is_up() => Copy::Down,
         node if has_it(node) => Copy::There,

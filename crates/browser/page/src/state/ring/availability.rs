@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use raft_core::{NodeId, Role, Term};
+use raft_core::{NodeId, Role, Rules, Term};
 use story::cluster::{Cluster, Node};
 use story::diagnosis::{can_foresee, lacks_data, may_follow, shortage, takes_part};
 use story::quorum::{Majorities, Tally};
@@ -173,7 +173,7 @@ pub fn second_leader(cluster: &Cluster) -> Option<SecondLeader> {
         .find(|node| node.role() == Some(Role::Leader) && Some(node.id) != beside)?;
     let outlook = if leader.is_some_and(|leader| leader.term() == old.term()) {
         Outlook::SameTerm
-    } else if !can_foresee(cluster) {
+    } else if cluster.rules != Rules::default() {
         Outlook::Unknown
     } else if would_follow(cluster, old).is_enough() {
         Outlook::MayBeFollowed

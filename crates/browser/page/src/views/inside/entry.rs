@@ -62,7 +62,7 @@ pub(super) fn commit(selected: Option<LogCell>) -> AnyView {
         view! {
             <div class="commit" style:--c=canvas::term_variable(why.term)>
                 <h4>{why.title.to_string()}" "<small>{why.paper}</small></h4>
-                <dl>{[Copy::Counted, Copy::There, Copy::Missing, Copy::Down].map(|kind| copies(&why.copies, kind, selected)).collect_view()}</dl>
+                <dl>{[Copy::Counted, Copy::CountedEarly, Copy::There, Copy::Missing, Copy::Down].map(|kind| copies(&why.copies, kind, selected)).collect_view()}</dl>
                 <p>{reasons}</p>
             </div>
         }
@@ -74,6 +74,7 @@ pub(super) fn commit(selected: Option<LogCell>) -> AnyView {
 fn copies(all: &[(NodeId, Copy)], kind: Copy, selected: Option<LogCell>) -> Option<AnyView> {
     let (class, name) = match kind {
         Copy::Counted => ("counted", "stored, known to the leader"),
+        Copy::CountedEarly => ("counted", "counted, but not on the disk"),
         Copy::There => ("there", "stored, not known to the leader"),
         Copy::Missing => ("missing", "not stored"),
         Copy::Down => ("down", "crashed"),

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use node::Node;
 use node::protocol::{NodeEvent, Status};
-use page::state::logs::entry::write_of;
-use raft_core::{Configuration, Event, Instant, LogIndex, NodeId, Role, Rules, Term};
+use ftqueue::Command;
+use raft_core::{Configuration, Entry, Payload, Event, Instant, LogIndex, NodeId, Role, Rules, Term};
 use recorder::ScenarioCuts;
 use test_kit::truth::{Truth, is_quorum, needed};
 use trace::{RunEvent, RunEventKind};
@@ -20,8 +20,8 @@ pub(super) struct State {
     pub(super) has_queue: bool,
     pub(super) cut: Vec<NodeId>,
     boot: u32,
-    /// For each entry after the snapshot that has a client's write: its session and its number.
-    writes: Vec<Option<(ftqueue::SessionId, ftqueue::Sequence)>>,
+    /// The entries after the snapshot.
+    log: Vec<Entry<Command>>,
 }
 
 #[derive(Default)]
@@ -59,6 +59,8 @@ pub(super) struct Ledger {
     pub(super) rules: Rules,
     /// The term of each committed entry; 0 if it is unknown.
     committed: Vec<Term>,
+    /// The other entries that nodes have taken for committed at these indexes. Only harm leads to one.
+    rivals: BTreeSet<(LogIndex, Term)>,
     pub(super) commits: Vec<Commit>,
     /// The last entry that a leader committed in its own term, with copies on a majority.
     pub(super) counted: LogIndex,
@@ -99,15 +101,18 @@ impl State {
             has_queue: node.queues().queues().len() > 0 || view.log.iter().any(creates),
             cut,
             boot: node.boot_number(),
-            writes: view.log.iter().map(write_of).collect(),
+            log: view.log.to_vec(),
         }
     }
 
+    pub(super) fn entry(&self, index: LogIndex) -> Option<&Entry<Command>> {
+        self.log.get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)
+    }
+
     pub(super) fn has_same_write(&self, one: LogIndex, other: LogIndex) -> bool {
-        let write = |index: LogIndex| {
-            *self
-                .writes
-                .get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)?
+        let write = |index| match self.entry(index)?.payload {
+            Payload::Command(Command::Write { session, sequence, .. }) => Some((session, sequence)),
+            _ => None,
         };
         write(one).is_some() && write(one) == write(other)
     }
@@ -209,8 +214,8 @@ impl Ledger {
             let cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
             if self.look_at(at, id, node, cut) {
                 changed.insert(id);
-                self.rules = node.rules();
             }
+            self.rules = node.rules();
         }
         for event in events {
             match &event.what {
@@ -232,6 +237,14 @@ impl Ledger {
                 self.committed.extend(known.skip(self.committed.len()));
                 self.counted = self.counted.max(state.status.commit_index);
             }
+        }
+        for id in &changed {
+            let Some(state) = self.running(*id) else { continue };
+            let known = (1..=state.status.commit_index.0)
+                .map(LogIndex)
+                .zip(state.terms.iter().copied());
+            let rivals = Vec::from_iter(known.filter(|(index, term)| !self.is_committed(*index, *term)));
+            self.rivals.extend(rivals);
         }
         let last = self.committed();
         self.witness = self.witness.filter(|id| {
@@ -312,6 +325,13 @@ impl Ledger {
             .checked_sub(1)
             .and_then(|position| self.committed.get(position));
         known.is_some_and(|known| *known == term || *known == Term(0) || term == Term(0))
+            || self.rivals.contains(&(index, term))
+    }
+
+    /// Reports whether a log lacks one of the first committed entries, up to an index.
+    pub(super) fn lacks_committed(&self, state: &State, last: LogIndex) -> bool {
+        let mut first = (1..=last.0).map(LogIndex).zip(&self.committed);
+        first.any(|(index, term)| !state.has(index, *term)) || self.rivals.iter().any(|it| !state.has(it.0, it.1))
     }
 
     pub(super) fn had_flushed(&self, id: NodeId, index: LogIndex, term: Term, by: Instant) -> bool {

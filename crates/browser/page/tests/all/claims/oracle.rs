@@ -100,11 +100,8 @@ pub(super) fn judge(cluster: &Cluster, at: Instant, ledger: &Ledger, promises: &
     oracle.captions();
     oracle.votes();
     oracle.queues();
-    // After a violation, the verdict says that committed entries cannot be trusted.
-    if !ledger.is_violated {
-        oracle.commit_index();
-        oracle.entries();
-    }
+    oracle.commit_index();
+    oracle.entries();
     oracle.why(at, None);
     let mut seen = Vec::new();
     for node in cluster.nodes() {
@@ -275,12 +272,14 @@ impl<'a> Oracle<'a> {
                 continue;
             };
             let term = candidate.status.term;
+            // Without this rule, a candidate takes its votes into a later term.
+            let is_of_election = |own: Term| own == term || own < term && !ledger.rules.newer_term_steps_down;
             let end = |state: &State| (state.term_at(state.status.last_index), state.status.last_index);
             for vote in election::votes(self.cluster, id) {
                 let (voter, runs) = (vote.voter, ledger.runs(vote.voter));
                 let mut history = ledger.truth.states(voter).rev();
                 let mut has_voted =
-                    || history.any(|it| (it.term, it.voted_for) == (term, Some(id))) || ledger.is_resumed;
+                    || history.any(|it| it.voted_for == Some(id) && is_of_election(it.term)) || ledger.is_resumed;
                 let holds = |test: &dyn Fn(Term, Option<NodeId>, &State) -> bool| {
                     ledger
                         .states(voter)
@@ -382,7 +381,7 @@ impl<'a> Oracle<'a> {
                         EntryClaim::InForce => states.iter().any(|it| it.status.configuration_index == index),
                         EntryClaim::Repeats(first) => states.iter().any(|it| it.has_same_write(*first, index)),
                         EntryClaim::InLogs(holders) => {
-                            let has = |state: &State| state.status.snapshot_index < index && state.has(index, term);
+                            let has = |state: &State| state.entry(index) == node.entry(index);
                             let is_listed = |id: &NodeId| holders.contains(id) || !ledger.running(*id).is_some_and(has);
                             holders.iter().all(|id| ledger.states(*id).iter().any(has))
                                 && ledger.ids.iter().all(is_listed)
@@ -422,11 +421,14 @@ impl<'a> Oracle<'a> {
             let has_it = ledger.states(*id).iter().any(|state| state.has(index, term));
             let is_true = match copy {
                 Copy::Counted => has_it && ledger.had_flushed(*id, index, term, at) && knows_of(leader, *id, index),
+                Copy::CountedEarly => {
+                    has_it && !ledger.had_flushed(*id, index, term, at) && knows_of(leader, *id, index)
+                }
                 Copy::There => has_it && ledger.runs(*id),
                 Copy::Missing => ledger.runs(*id) && (!has_it || index <= leader.status.snapshot_index),
                 Copy::Down => !ledger.runs(*id),
             };
-            self.findings.judge(copy, &"", is_true || ledger.is_violated);
+            self.findings.judge(copy, &"", is_true);
         }
     }
 
@@ -522,7 +524,8 @@ impl<'a> Oracle<'a> {
                 ledger.is_violated && has_committed(one) && has_committed(other)
             }
             CommitClaim::Lost => all().all(|state| state.status.last_index < ledger.committed()),
-            CommitClaim::LeaderLacks => leader?.status.last_index < ledger.committed(),
+            CommitClaim::LeaderLacks => ledger.lacks_committed(leader?, ledger.committed()),
+            CommitClaim::HasOtherEntry(id, index) => is_leader(*id) && leader?.term_at(*index).is_some() && ledger.lacks_committed(leader?, *index),
             CommitClaim::LogEndsEarlier {
                 committed,
                 leader: id,

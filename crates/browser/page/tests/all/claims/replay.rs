@@ -9,6 +9,7 @@ use page::model::Model;
 use raft_core::{Instant, NodeId};
 use recorder::RunPart;
 use story::call_name;
+use story::journal::just_before;
 use trace::tape::{NodeSegment, Origin, TapeSegment};
 use trace::{ClientEvent, RunEvent, RunEventKind};
 
@@ -21,6 +22,8 @@ pub(crate) struct Replay {
     /// What is still to come, in the order of time.
     inputs: VecDeque<(Instant, NodeId, TapeSegment)>,
     nodes: BTreeMap<NodeId, Node>,
+    /// The first instant of each part of the run.
+    beginnings: Vec<Instant>,
     epoch: Epoch,
     ledger: Ledger,
     promises: Promises,
@@ -45,6 +48,7 @@ impl Replay {
         }
         Replay {
             nodes: BTreeMap::new(),
+            beginnings: parts.iter().map(|part| part.from).collect(),
             epoch: Epoch::default(),
             ledger: Ledger::new(&parts[0].members, false),
             promises: Promises::default(),
@@ -73,6 +77,13 @@ impl Replay {
             findings.require(is_true, "ticket", &|| format!("Answered {ticket:?}"));
         }
         let open = self.calls.iter().filter(|call| call.2 < at && at < call.3);
+        // A rollback or a recovery ends the calls before it.
+        let open = open.filter(|call| {
+            !self
+                .beginnings
+                .iter()
+                .any(|from| call.2 < *from && just_before(*from) <= at)
+        });
         for (_, name, ..) in open.filter(|_| !model.shows_lesson()) {
             let has_ticket = tickets.iter().any(|ticket| ticket.name == *name);
             findings.require(has_ticket, "ticket", &|| format!("Missing for {name}: {tickets:?}"));

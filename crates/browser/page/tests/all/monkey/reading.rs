@@ -8,7 +8,7 @@ use std::panic::AssertUnwindSafe;
 use page::model::Command;
 use page::state::stage::halves::LinkChange;
 use page_protocol::DARES;
-use raft_core::{Features, NodeId, Rule, Rules};
+use raft_core::{Feature, Features, NodeId, Rule, Rules};
 use story::{Place, Tempo};
 use trace::UserAction;
 
@@ -70,7 +70,9 @@ impl Monkey {
             Setting::Raft => {}
         }
         if self.dice().below(2) == 0 {
-            self.page.send(UserAction::SetFeatures(Features::NONE));
+            self.page.send(UserAction::SetFeatures(
+                Features::NONE.with(Feature::ChangeMembers, true),
+            ));
         }
     }
 
@@ -114,6 +116,9 @@ impl Monkey {
         }
         let ms = self.dice().pick(&[25.0, 50.0, 400.0, 1_000.0]).unwrap();
         self.page.wait(ms);
+        if self.is_printing {
+            println!("TEMP {} {:?}", self.describe(), self.page.model.panel().verdict.violation);
+        } // TEMP
         self.page.wait_for_recorder();
     }
 
@@ -133,10 +138,12 @@ impl Monkey {
         for (_, place) in places {
             self.page.go_to(place);
             if self.is_printing {
+                let (model, sentence) = (&self.page.model, self.page.model.shown_sentence().unwrap());
                 println!(
-                    "{} {:?}",
-                    self.page.model.shown_at(),
-                    self.page.model.shown_sentence().map(|it| it.claim.to_string())
+                    "{} {} [{}]",
+                    model.shown_at(),
+                    sentence.claim,
+                    story::headline(model.shown())
                 );
             }
             replay.judge(&self.page.model, findings);

@@ -430,7 +430,7 @@ impl Oracle<'_> {
                 has_no_leader(members)
                     && !self.is_majority(members, &|id| present(id).is_some_and(|node| !node.is_rejoining))
             }),
-            Headline::NoMajority(shortage) => self.lacks_majority(shortage),
+            Headline::NoMajority(shortage) | Headline::FewVoters(shortage) => self.lacks_majority(shortage),
         }
     }
 

@@ -15,7 +15,7 @@ pub(super) fn contradiction(claim: &Claim, cluster: &Cluster, now: Instant) -> O
     let is_held = why(cluster, now, None).is_none_or(|explanation| explanation.held);
     let agrees = match *claim {
         Claim::NoMajority(shortage) => {
-            [Headline::NoMajority(shortage), Headline::Starting].contains(&headline) && !status.is_available && is_held
+            [Headline::NoMajority(shortage), Headline::FewVoters(shortage), Headline::Starting].contains(&headline) && !status.is_available && is_held
         }
         Claim::GoesOn { leader, .. } | Claim::Undisturbed { leader, .. } | Claim::NothingLost { leader, .. } => {
             matches!(headline, Headline::Leads { leader: named, .. } if named == leader)

@@ -83,8 +83,10 @@ pub enum CommitClaim {
     DifferAt(NodeId, NodeId, LogIndex),
     /// No log reaches the last committed entry.
     Lost,
-    /// The leader's log does not reach it.
+    /// The leader's log does not have it.
     LeaderLacks,
+    /// This leader has another entry at its index.
+    HasOtherEntry(NodeId, LogIndex),
     /// The numbers for that.
     LogEndsEarlier {
         /// The last committed entry.
@@ -187,6 +189,7 @@ impl Display for CommitClaim {
             ),
             C::Lost => f.write_str("Committed entries are lost."),
             C::LeaderLacks => f.write_str("The leader lacks committed entries."),
+            C::HasOtherEntry(leader, index) => write!(f, "An entry {index} is committed, but the leader, {leader}, has another one there."),
             C::LogEndsEarlier {
                 committed,
                 leader,

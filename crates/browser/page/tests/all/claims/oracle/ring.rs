@@ -40,7 +40,7 @@ impl Oracle<'_> {
             }
             Headline::NoLeader => is_leaderless(),
             Headline::LacksData => is_leaderless() && !are_enough(&|_| true),
-            Headline::NoMajority(shortage) => match shortage {
+            Headline::NoMajority(shortage) | Headline::FewVoters(shortage) => match shortage {
                 Shortage::TooFew { count: 0, .. } => !are_enough(&|_| true),
                 Shortage::TooFew { count, needed, all } => {
                     count < needed && self.is_strength(Tally { count, needed, all }, &ledger.ids)
