@@ -249,7 +249,10 @@ pub fn logs(bytes: &[u8]) {
     if let Ok(given) = given_logs::parse(&String::from_utf8_lossy(bytes)) {
         assert_eq!(given_logs::parse(&given.to_string()).as_ref(), Ok(&given));
         let can_occur = given_logs::report(&given).can_occur == Some(true);
-        assert_eq!(given_logs::witness(&given, None).is_ok(), can_occur);
+        assert_eq!(
+            given_logs::witness(&given, given_logs::Ending::AtLogs).is_ok(),
+            can_occur
+        );
     }
 }
 

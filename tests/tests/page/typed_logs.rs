@@ -35,6 +35,9 @@ fn typed_logs_are_judged_changed_and_sent_as_a_link() {
         says(page, DIALOG, "Can be elected now: (a), (c), (d)");
         says(page, DIALOG, "up to index 9, are safe");
 
+        page.click("[data-cell='6 4']");
+        says(page, ".setup-chosen", "Entry 4 of term 2 is doomed");
+
         retype(page, "1 x");
         says(page, "#logs-refusal", "“x” is no number");
         retype(page, "<i>: 1 2; B: 1 3; C: 1 4");
@@ -74,6 +77,8 @@ fn an_entry_is_overwritten_in_its_run_and_workers_start_from_the_logs() {
         page.click("[data-do=overwrite-entry]");
         let end = shows_run(page, "Loss of entry 2");
         says(page, ".pace-state", "A recorded run");
+        says(page, ".seat:has([data-node='5']) .node-name", "S5");
+        says(page, ".log-table[data-terms] [data-copy='5']", "S5");
         page.click("[data-do=slow-skip]");
         let last = eventually(60.0, "the end of the play", || {
             Some(past(page)).filter(|shown| shown["at_us"] == end)

@@ -89,7 +89,7 @@ fn check_pair(logs: &[Log], rows: [usize; 2]) -> Result<(), Obstacle> {
 /// Checks the terms, votes and commit indexes that a person has given.
 fn check_details(given: &GivenLogs, logs: &[Log]) -> Result<(), Obstacle> {
     for (row, node) in given.nodes.iter().enumerate() {
-        let (term, commit, (higher, length)) = (node.current_term(), node.commit, rank(&node.log));
+        let (term, commit, (higher, length)) = (node.current_term(), node.commit.unwrap_or(0), rank(&node.log));
         let why = if term < higher {
             format!(
                 "A node in term {term} has an entry of term {higher}. A node enters the term of a leader before it stores its entries (§5.1)."

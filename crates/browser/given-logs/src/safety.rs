@@ -1,4 +1,5 @@
-//! Finds the nodes that can still lead with the logs that they have. An entry is safe exactly if all of these have it.
+//! Finds the nodes that can still lead with the logs that they have. An entry is safe exactly if all of these have it, and doomed
+//! exactly if none has it: the first leader with an entry cannot have got it from another leader.
 //!
 //! Such a node need not get a majority now. A leader can replace the newer entries of a voter by older ones, and crash before it sends
 //! its own. The voter's log is then less up to date than before, as in figure 8.
@@ -10,7 +11,7 @@ use crate::reign::{Log, Reign, can_win, rank, refusers};
 /// Some leaders after the given logs, and the logs that they leave.
 #[derive(Clone)]
 pub(crate) struct Future {
-    logs: Vec<Log>,
+    pub(crate) logs: Vec<Log>,
     pub(crate) reigns: Vec<Reign>,
     last_term: u8,
 }
@@ -40,6 +41,13 @@ pub(crate) fn overwriting<'a>(takeovers: &'a [(usize, Future)], entries: &[u8]) 
     takeovers
         .iter()
         .find(|(row, future)| !future.logs[*row].starts_with(entries))
+}
+
+/// Returns the shortest of these futures that leaves the last of `entries` in all logs.
+pub(crate) fn keeping<'a>(takeovers: &'a [(usize, Future)], entries: &[u8]) -> Option<&'a (usize, Future)> {
+    takeovers
+        .iter()
+        .find(|(row, future)| future.logs[*row].starts_with(entries))
 }
 
 impl Future {

@@ -22,8 +22,10 @@ pub struct GivenNode {
     pub term: Option<u8>,
     /// The row of the node for which it has voted, from 0.
     pub vote: Option<usize>,
-    /// Its commit index.
-    pub commit: usize,
+    /// Whether the person has said that it has not voted.
+    pub has_not_voted: bool,
+    /// Its commit index, if that was given. For a node that is down, it is the last one before the crash.
+    pub commit: Option<usize>,
     /// Whether it is down.
     pub is_down: bool,
 }
@@ -54,10 +56,11 @@ impl fmt::Display for GivenLogs {
         for node in &self.nodes {
             let mut words: Vec<String> = node.log.iter().map(u8::to_string).collect();
             let vote = node.vote.and_then(|row| self.nodes.get(row));
+            let no_vote = node.has_not_voted.then(|| "none".to_owned());
             let details = [
                 ("term", node.term.map(|term| term.to_string())),
-                ("vote", vote.map(GivenNode::short_name)),
-                ("commit", (node.commit > 0).then(|| node.commit.to_string())),
+                ("vote", vote.map(GivenNode::short_name).or(no_vote)),
+                ("commit", node.commit.map(|index| index.to_string())),
             ];
             for (key, value) in details {
                 words.extend(value.map(|value| [key, &value].join(" ")));
@@ -83,7 +86,7 @@ pub struct LogCell {
 pub struct LogsReport {
     /// The logs, as they were understood.
     pub given: GivenLogs,
-    /// Whether they can occur; `None` if that cannot be judged.
+    /// Whether they can occur with all that was given; `None` if that cannot be judged.
     pub can_occur: Option<bool>,
     /// The reason for that answer.
     pub why: String,
@@ -93,8 +96,27 @@ pub struct LogsReport {
     pub notes: Vec<String>,
     /// For each node, what happens if it stands now.
     pub candidates: Vec<Candidacy>,
-    /// For each entry of each node, the row of a node that can overwrite it, or `None` if it is safe. It is empty unless the logs can occur.
-    pub overwriters: Vec<Vec<Option<usize>>>,
+    /// The fate of each entry of each node. It is empty if something is impossible, or if no run to the entries is known.
+    pub fates: Vec<Vec<Fate>>,
+}
+
+/// What can become of an entry. The numbers are the rows of nodes that can still become leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Fate {
+    /// Every future leader has it.
+    Safe,
+    /// It can be committed, or overwritten.
+    Open {
+        /// This node has it.
+        committer: usize,
+        /// This node lacks it.
+        overwriter: usize,
+    },
+    /// No future leader has it, so it can never be committed.
+    Doomed {
+        /// This node lacks it.
+        overwriter: usize,
+    },
 }
 
 /// What happens if a node stands for election.
@@ -130,4 +152,6 @@ pub enum LogsRun {
     Overwrite(LogCell),
     /// Starts the nodes from these disks. If there is a row, the timer of its node ends first.
     Start(Option<usize>),
+    /// Leads to the logs, and then commits this entry.
+    Commit(LogCell),
 }

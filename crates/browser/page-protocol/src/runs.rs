@@ -91,6 +91,8 @@ pub struct RunSummary {
     pub id: RunId,
     /// Its name.
     pub name: String,
+    /// The names that a person has given its first nodes in *Set up logs*, in the order of their ids.
+    pub node_names: Vec<String>,
     /// The run from which it branched, and the instant; `None` if it is no branch.
     pub branched_from: Option<(RunId, Instant)>,
     /// The actions that a person carried out in it, in words.

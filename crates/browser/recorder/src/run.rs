@@ -64,6 +64,8 @@ pub(crate) struct Run {
     /// Tells runs apart by its address. A rollback or a rebuilt branch gives the same `id` to another run.
     pub(crate) identity: Rc<()>,
     pub(crate) name: String,
+    /// The names that a person has given its first nodes. Its branches inherit them; files and links do not store them.
+    pub(crate) node_names: Vec<String>,
     /// Whether it belongs to the history of the page's own cluster, or continues from it. Runs from files and links do not.
     pub(crate) is_own: bool,
     /// Whether a person has acted in it during this visit.
@@ -161,6 +163,7 @@ impl Run {
             id,
             identity: Rc::default(),
             name,
+            node_names: Vec::new(),
             is_own: false,
             is_acted_on: false,
             renamed_at: None,
@@ -291,6 +294,7 @@ impl Run {
         let mut run = Run::new(&members, id, name, BRANCH_BYTES_MAX);
         run.branched_from = Some((parent.id, at));
         run.is_own = parent.is_own;
+        run.node_names.clone_from(&parent.node_names);
         run.event_index = parent.event_index.until(at);
         run.event_index.limit(BRANCH_BYTES_MAX);
         run.event_index

@@ -55,6 +55,8 @@ pub enum Move {
         /// The last entry that arrives.
         last: LogIndex,
     },
+    /// A node crashes, loses its unfinished writes, and stays down until a [`Move::Restart`].
+    Crash(NodeId),
 }
 
 impl Move {
@@ -66,6 +68,7 @@ impl Move {
             | Move::FireTimer(node)
             | Move::Flush(node)
             | Move::Restart(node)
+            | Move::Crash(node)
             | Move::Wipe(node)
             | Move::Propose(node, _) => vec![node],
             Move::Deliver {

@@ -137,11 +137,12 @@ pub(super) fn read_row(line: &str) -> Result<Row, String> {
         };
         match key_of(word) {
             Some(Key::Term) => row.node.term = Some(number(value()?, 0)?),
-            Some(Key::Commit) => row.node.commit = number(value()?, 0)?.into(),
+            Some(Key::Commit) => row.node.commit = Some(number(value()?, 0)?.into()),
             Some(Key::Vote) => {
                 let name = value()?;
                 let number = words.next_if(|next| is_node_word(name) && is_number(next));
-                row.vote = (key_of(name) != Some(Key::Nothing)).then(|| [name, number.unwrap_or_default()].concat());
+                row.node.has_not_voted = key_of(name) == Some(Key::Nothing);
+                row.vote = (!row.node.has_not_voted).then(|| [name, number.unwrap_or_default()].concat());
             }
             Some(Key::Down) => row.node.is_down = true,
             Some(Key::Nothing) if !row.node.log.is_empty() && words.peek().is_some_and(|next| is_number(next)) => {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use given_logs::report;
+use page_protocol::{Fate, LogsReport};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 
@@ -128,12 +129,51 @@ fn random_term(logs: &mut [Log], term: u8, random: &mut ChaCha8Rng) {
     }
 }
 
+/// Returns each entry whose fate passes a test, with the entries before it.
+fn entries_with(report: &LogsReport, fits: fn(&Fate) -> bool) -> BTreeSet<Log> {
+    let logs = report.given.nodes.iter().zip(&report.fates);
+    let entries = logs.flat_map(|(node, fates)| (1..).zip(fates).map(|(index, fate)| (&node.log[..index], fate)));
+    entries
+        .filter(|(_, fate)| fits(fate))
+        .map(|(log, _)| log.to_vec())
+        .collect()
+}
+
+fn is_doomed(fate: &Fate) -> bool {
+    matches!(fate, Fate::Doomed { .. })
+}
+
+/// Only a leader can commit an entry, and it must have that entry.
 #[test]
-fn random_runs_are_called_possible_and_never_overwrite_a_safe_entry() {
+fn an_entry_of_small_logs_is_doomed_exactly_if_no_run_has_a_leader_with_it() {
+    let mut doomed_entries = 0;
+    for &(nodes, length, terms) in sweep::size(&[(3, 2, 3)][..], &[(3, 3, 4), (4, 2, 3), (5, 2, 3)]) {
+        for logs in reachable(vec![Log::new(); nodes], 1..=terms, length) {
+            let report = report(&given(&logs));
+            if entries_with(&report, |fate| *fate != Fate::Safe).is_empty() {
+                continue;
+            }
+            let futures = reachable(logs.clone(), terms + 1..=terms + 2, length);
+            let of_leaders = futures
+                .iter()
+                .flat_map(|logs| logs.iter().filter(|log| can_win(logs, log)));
+            let of_leaders = BTreeSet::from_iter(of_leaders);
+            let mut never_led = entries_with(&report, |_| true);
+            never_led.retain(|entries| !of_leaders.iter().any(|log| log.starts_with(entries)));
+            assert_eq!(entries_with(&report, is_doomed), never_led, "{logs:?}");
+            doomed_entries += never_led.len();
+        }
+    }
+    assert!(doomed_entries > 10, "{doomed_entries}");
+}
+
+#[test]
+fn random_runs_are_called_possible_and_neither_overwrite_a_safe_entry_nor_revive_a_doomed_one() {
     let mut safe_entries = 0;
     for seed in 0..sweep::size(15, 1_500) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let (mut logs, mut safe) = (vec![Log::new(); 3 + seed as usize % 5], Log::new());
+        let mut doomed = BTreeSet::new();
         for term in 1..=20 {
             random_term(&mut logs, term, &mut random);
             let report = report(&given(&logs));
@@ -142,6 +182,9 @@ fn random_runs_are_called_possible_and_never_overwrite_a_safe_entry() {
             let (length, log) = safe_lengths(&report).into_iter().zip(&logs).max().unwrap();
             assert!(log[..length].starts_with(&safe), "seed {seed}: {safe:?}, then {logs:?}");
             safe = log[..length].to_vec();
+            doomed.extend(entries_with(&report, is_doomed));
+            let alive = entries_with(&report, |fate| !is_doomed(fate));
+            assert!(doomed.is_disjoint(&alive), "seed {seed}: {doomed:?}, then {logs:?}");
             if u64::from(term) == seed % 101 {
                 assert_witnesses_replay(&report);
             }

@@ -1,7 +1,7 @@
 //! Questions about the figures of the paper, and cases that are easy to get wrong.
 
-use given_logs::{disks, parse, report};
-use page_protocol::{Ballot, LogsReport};
+use given_logs::{check, disks, parse, report, starting_state};
+use page_protocol::{Ballot, Fate, LogsReport};
 
 use crate::{Log, assert_witnesses_replay, given, safe_lengths};
 
@@ -126,7 +126,25 @@ fn impossible_logs_name_their_entries_and_the_rule() {
         ),
         ("1 commit 2; 1", "before its commit index 2", vec![(0, 1)]),
         ("1 2; 1 term 1; 1 term 1", "got 2 votes", vec![(0, 2)]),
-        ("1 2 commit 2; 1 2; 1 3", "Leader Completeness", vec![(0, 2)]),
+        ("1 2 commit 2; 1 2; 1 3", "committed in an earlier term", vec![(0, 2)]),
+        ("1 term 2 vote 2; 1 term 1; 1", "was no candidate in this term", vec![]),
+        ("1 term 2 vote none; 1 term 1", "no node can have begun", vec![]),
+        (
+            "1 1 term 2 vote 2; 1 term 2; 1 term 1",
+            "its own log was more up to date",
+            vec![],
+        ),
+        ("1 2 vote 2; term 2 vote 2; 1 term 2 vote 1", "was no candidate", vec![]),
+        (
+            "1 2 vote 1; 1 1 term 2; 1 term 1",
+            "No node can have won term 2",
+            vec![(0, 2)],
+        ),
+        (
+            "1 2 4; 1 2 4; 1 2 term 3 commit 2; 1 2 4; 1 3",
+            "no leader up to its term",
+            vec![(2, 2)],
+        ),
     ] {
         let report = about(text);
         assert_eq!(report.can_occur, Some(false), "{text}");
@@ -146,7 +164,70 @@ fn impossible_logs_name_their_entries_and_the_rule() {
 }
 
 #[test]
+fn the_run_has_the_given_terms_votes_commit_indexes_and_crashes() {
+    for text in [
+        "S1: 1 2 4 crashed; S2: 1 2 term 4 vote S1 commit 1; S3: 1 2; S4: 1; S5: 1 3",
+        "1 2 term 2 vote 2; 1 2 term 2 vote 2; 1 term 2 vote 2",
+        "1 1 term 3 vote 1 commit 2; 1 1 term 3 vote 2 commit 1; 1 term 3 vote none commit 0 crashed",
+        "1 1 1 2 3 3 3 3 commit 7; 1 1 1 2 3 commit 4; 1 1 1 2 3 3 3 3 commit 7; 1 1 commit 2; 1 1 1 2 3 3 3 commit 6",
+        &FIGURE_7
+            .replace("down", "term 8 vote leader down")
+            .replace("7 7", "7 7 commit 9"),
+        "1 1 term 4 vote 1",
+        "term 99; -; -",
+    ] {
+        let report = about(text);
+        assert_eq!(report.can_occur, Some(true), "{text}: {}", report.why);
+        assert!(!report.why.contains("crash"), "{text}: {}", report.why);
+        assert_witnesses_replay(&report);
+    }
+}
+
+#[test]
+fn a_leader_that_lacks_its_own_entry_has_lost_it_in_a_crash() {
+    let report = about("S1: 1 2 term 2 vote S1; S2: 1 term 2 vote S2; S3: 1 term 2 vote S2");
+    assert_eq!(report.can_occur, Some(true));
+    assert!(
+        report.why.starts_with("But only if the leader of term 2"),
+        "{}",
+        report.why
+    );
+    assert_witnesses_replay(&report);
+}
+
+#[test]
+fn run_it_keeps_given_terms_and_a_lesson_needs_no_run_to_them() {
+    let start = starting_state(&parse("1 2 term 2; 1 term 2; 1 term 1").unwrap()).unwrap();
+    assert_eq!(
+        Vec::from_iter(disks(&start).iter().map(|it| it.hard_state.term.0)),
+        [2, 2, 1]
+    );
+    let impossible = parse("1 term 2 vote 2; 1 term 1; 1").unwrap();
+    assert!(starting_state(&impossible).is_err() && check(&impossible).is_ok());
+}
+
+#[test]
+fn in_figure_7_the_entries_of_e_and_f_that_differ_are_doomed() {
+    let letter = |fate: &Fate| match fate {
+        Fate::Safe => 's',
+        Fate::Open { .. } => 'o',
+        Fate::Doomed { .. } => 'd',
+    };
+    let fates = about(FIGURE_7).fates;
+    let rows = fates[3..].iter().map(|log| String::from_iter(log.iter().map(letter)));
+    assert_eq!(
+        Vec::from_iter(rows),
+        ["sssssssssoo", "sssssssssooo", "sssssdd", "sssdddddddd"]
+    );
+}
+
+#[test]
 fn the_largest_logs_have_runs_that_fit_into_a_file() {
     let log = |row: u8| -> Log { (0..24).map(|index| 4 + index * 4 + row % 4).collect() };
-    assert_witnesses_replay(&report(&given(&Vec::from_iter((0..9).map(log)))));
+    let mut largest = given(&Vec::from_iter((0..9).map(log)));
+    assert_witnesses_replay(&report(&largest));
+    for (row, node) in largest.nodes.iter_mut().enumerate() {
+        (node.term, node.commit, node.is_down) = (Some(99), Some(0), row == 0);
+    }
+    assert_witnesses_replay(&report(&largest));
 }

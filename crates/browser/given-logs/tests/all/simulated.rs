@@ -36,7 +36,8 @@ fn typed(world: &World<'_>) -> Option<GivenLogs> {
             log: view.log.iter().map(|entry| entry.term.0 as u8).collect(),
             term: Some(u8::try_from(view.term.0).ok().filter(|term| *term <= GIVEN_TERM_MAX)?),
             vote: view.voted_for.map(|id| usize::from(id.0) - 1),
-            commit: view.commit_index.0 as usize,
+            has_not_voted: view.voted_for.is_none(),
+            commit: Some(view.commit_index.0 as usize),
             is_down: false,
         })
     });
@@ -61,7 +62,7 @@ fn simulated_logs_are_possible_and_their_committed_entries_are_safe() {
             let (report, logs) = (report(&given), logs_in(&given));
             assert_eq!(report.can_occur, Some(true), "seed {seed}:\n{given}{}", report.why);
             for (node, length) in given.nodes.iter().zip(safe_lengths(&report)) {
-                assert!(node.commit <= length, "seed {seed}:\n{given}");
+                assert!(node.commit <= Some(length), "seed {seed}:\n{given}");
             }
             // The answers are about disks. A crash can still take an entry that is only in memory.
             if world.nodes().all(|node| node.awaited().is_none()) {

@@ -54,7 +54,8 @@ fn terms_votes_commit_indexes_and_crashes_follow_the_log() {
         log: vec![1, 2],
         term: Some(3),
         vote: Some(1),
-        commit: 1,
+        has_not_voted: false,
+        commit: Some(1),
         is_down: true,
     };
     for line in [
@@ -64,6 +65,7 @@ fn terms_votes_commit_indexes_and_crashes_follow_the_log() {
     ] {
         let given = parse(&format!("{line}\nNode 2: 1 votedFor=null")).unwrap();
         assert_eq!((&given.nodes[0], given.nodes[1].vote), (&expected, None), "{line}");
+        assert!(given.nodes[1].has_not_voted);
         assert_eq!(parse(&given.to_string()), Ok(given));
     }
 }

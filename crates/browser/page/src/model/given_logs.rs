@@ -45,6 +45,12 @@ impl Model {
         &self.logs_setup
     }
 
+    /// Returns the names that a person has typed for the first nodes of the shown run. It is empty in all other runs.
+    pub fn given_names(&self) -> &[String] {
+        let run = self.panel().runs.iter().find(|run| run.id == self.shown_run());
+        run.map_or(&[], |run| &run.node_names)
+    }
+
     pub(super) fn command_logs(&mut self, command: LogsCommand) {
         let setup = &mut self.logs_setup;
         match command {

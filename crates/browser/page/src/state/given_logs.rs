@@ -40,7 +40,7 @@ impl LogEdit {
             LogEdit::Cut(LogCell { row, index }) => {
                 let node = nodes.get_mut(row)?;
                 node.log.truncate(index.checked_sub(1)?);
-                node.commit = node.commit.min(node.log.len());
+                node.commit = node.commit.map(|commit| commit.min(node.log.len()));
             }
             LogEdit::ToggleDown(row) => nodes.get_mut(row)?.is_down ^= true,
             LogEdit::AddNode => {

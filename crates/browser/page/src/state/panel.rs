@@ -186,6 +186,7 @@ mod tests {
     fn the_live_run_is_called_live_under_any_name() {
         let run = |id, name: &str, branched_from| RunSummary {
             id,
+            node_names: Vec::new(),
             name: name.to_owned(),
             branched_from,
             acts: Vec::new(),

@@ -79,7 +79,13 @@ fn is_outdated() -> bool {
     with_setup(|setup| !setup.refusal.is_empty())
 }
 
+/// Reports whether nodes can start from the logs: their entries can occur, and nothing contradicts them.
 fn can_run(report: &LogsReport) -> bool {
+    !report.fates.is_empty() && !is_outdated()
+}
+
+/// Reports whether a run leads to all that was typed.
+fn has_run(report: &LogsReport) -> bool {
     report.can_occur == Some(true) && !is_outdated()
 }
 
@@ -183,7 +189,7 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
                             <h3 class=report_text(move |it| verdict(it).0.to_owned())>{report_text(move |it| verdict(it).1.to_owned())}</h3>
                             <p>{report_text(|report| report.why.clone())}</p>
                         </div>
-                        <button data-do="logs-history" hidden=unless(can_run) on:click=act(|| run(LogsRun::History))>"Show this run"</button>
+                        <button data-do="logs-history" hidden=unless(has_run) on:click=act(|| run(LogsRun::History))>"Show this run"</button>
                     </section>
                     {entries::section()}
                     {votes::section()}

@@ -264,6 +264,7 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
                 })>
                 <span aria-hidden="true">{id.0.to_string()}</span>
             </button>
+            <div class="node-name" data-own-text="">{source.text(move |screen| screen.given_name(id))}</div>
             <div class="node-term" aria-hidden="true" data-why=why::of_node("term", Some(id))>
                 <span>"term"</span>" "{seen(|look| look.term.0.to_string())}
             </div>

@@ -456,6 +456,25 @@ fn the_runs_of_typed_logs_are_told() {
 }
 
 #[test]
+fn the_runs_to_typed_votes_commit_indexes_and_crashes_are_told() {
+    for (text, wanted) in [
+        ("1 2 term 2 vote 1; 1 term 2 vote 2; 1 term 2 vote 2", LogsRun::History),
+        (
+            "1 2 4 crashed; 1 2 term 4 vote 1 commit 1; 1 2; 1; 1 3",
+            LogsRun::History,
+        ),
+        (
+            "1 2 crashed; 1; 1 3",
+            LogsRun::Commit(page_protocol::LogCell { row: 0, index: 2 }),
+        ),
+    ] {
+        let (mut tab, question) = (tab(), Question::RunLogs(text.to_owned(), wanted));
+        tab.send(ToRecorder::Ask { number: 1, question });
+        assert_unattended(&checked_story(&mut tab));
+    }
+}
+
+#[test]
 fn the_run_of_typed_logs_tells_each_leader() {
     let (mut tab, mut most) = (tab(), 0);
     // Each try has other timeouts.

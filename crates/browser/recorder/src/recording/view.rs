@@ -206,6 +206,7 @@ impl Recording {
         RunSummary {
             id: run.id,
             name: run.name.clone(),
+            node_names: run.node_names.clone(),
             branched_from: run.branched_from.filter(|(parent, _)| !self.is_empty_start(*parent)),
             acts: acts.filter(|(at, _)| !run.hides(*at)).map(described).collect(),
             span: (!is_live).then(|| (self.first_known(run), run.end())),

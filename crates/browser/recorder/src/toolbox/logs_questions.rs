@@ -1,6 +1,6 @@
 //! Answers the page's questions about given logs, and shows their runs.
 
-use given_logs::{Witness, parse, parse_with_notes};
+use given_logs::{Ending, Witness, parse, parse_with_notes};
 use lessons::Setup;
 use node::codec;
 use page_protocol::{Answer, GivenLogs, LogCell, LogsRun, RunId};
@@ -25,8 +25,9 @@ pub(crate) fn send_report(recording: &mut Recording, number: u32, text: &str) {
 pub(crate) fn show_run(recording: &mut Recording, number: u32, text: &str, wanted: LogsRun) {
     let given = parse(text).and_then(|given| recording.require_room(2).map(|()| given));
     let added = given.and_then(|given| match wanted {
-        LogsRun::History => add_witness(recording, given, None),
-        LogsRun::Overwrite(entry) => add_witness(recording, given, Some(entry)),
+        LogsRun::History => add_witness(recording, given, Ending::AtLogs),
+        LogsRun::Overwrite(entry) => add_witness(recording, given, Ending::Overwrites(entry)),
+        LogsRun::Commit(entry) => add_witness(recording, given, Ending::Commits(entry)),
         LogsRun::Start(first) => add_start(recording, given, first),
     });
     if let Ok((id, at)) = added {
@@ -37,25 +38,28 @@ pub(crate) fn show_run(recording: &mut Recording, number: u32, text: &str, wante
     recording.answer(number, added.map_or_else(Answer::Refused, |_| Answer::Done));
 }
 
-fn add_witness(
-    recording: &mut Recording,
-    given: GivenLogs,
-    overwritten: Option<LogCell>,
-) -> Result<(RunId, Instant), String> {
-    let Witness { scenario, reached, .. } = given_logs::witness(&given, overwritten)?;
-    let (name, at) = match overwritten {
-        Some(LogCell { index, .. }) => (format!("Loss of entry {index}"), reached),
-        None => ("The way to the logs".to_owned(), Instant(0)),
+fn names_in(given: &GivenLogs) -> Vec<String> {
+    given.nodes.iter().map(|node| node.name.clone()).collect()
+}
+
+fn add_witness(recording: &mut Recording, given: GivenLogs, ending: Ending) -> Result<(RunId, Instant), String> {
+    let Witness { scenario, reached, .. } = given_logs::witness(&given, ending)?;
+    let (name, at) = match ending {
+        Ending::Overwrites(LogCell { index, .. }) => (format!("Loss of entry {index}"), reached),
+        Ending::Commits(LogCell { index, .. }) => (format!("Commit of entry {index}"), reached),
+        Ending::AtLogs => ("The way to the logs".to_owned(), Instant(0)),
     };
+    let node_names = names_in(&given);
     let (id, members) = (RunId(recording.next_run), Setup::of(given).members());
-    let run = run_to_completion(Run::of_scenario(&members, id, name, scenario, &Yielder::default()));
+    let mut run = run_to_completion(Run::of_scenario(&members, id, name, scenario, &Yielder::default()));
+    run.node_names = node_names;
     recording.next_run += 1;
     recording.runs.insert(id, run);
     Ok((id, at))
 }
 
 fn add_start(recording: &mut Recording, given: GivenLogs, first: Option<usize>) -> Result<(RunId, Instant), String> {
-    given_logs::check(&given)?;
+    let given = given_logs::starting_state(&given)?;
     let running = (1..).zip(&given.nodes).filter(|(_, node)| !node.is_down);
     let mut actions: Vec<_> = running.map(|(id, _)| UserAction::Start(NodeId(id))).collect();
     let setup = Setup::of(given);
@@ -73,6 +77,7 @@ fn add_start(recording: &mut Recording, given: GivenLogs, first: Option<usize>) 
     let (at, seed) = (Instant(0), id.0.into());
     let mut run = Run::branch(&start, id, at, Vec::new(), Some(InProgress::default()), seed);
     run.name = first.map_or("From the logs".to_owned(), |row| format!("Candidate {}", row + 1));
+    run.node_names = names_in(&setup.logs);
     for action in &actions {
         run.extend(at);
         run.act(action);

@@ -64,18 +64,42 @@ fn in_a_run_from_figure_7_exactly_a_c_and_d_win_if_they_stand_first() {
 fn the_runs_for_figure_8_are_safe_and_have_links() {
     let mut page = Page::after(1);
     let overwrite = |index| LogsRun::Overwrite(LogCell { row: 1, index });
-    for wanted in [LogsRun::History, overwrite(2), LogsRun::Start(None)] {
+    let commit = |row, index| LogsRun::Commit(LogCell { row, index });
+    for wanted in [LogsRun::History, overwrite(2), commit(1, 2), LogsRun::Start(None)] {
         let hash = run(&mut page, FIGURE_8, wanted).hash;
         assert_safe_and_linked(&mut page, hash);
     }
     for (text, wanted, why) in [
         (FIGURE_8, overwrite(1), "No run overwrites"),
         (FIGURE_8, overwrite(9), "No run overwrites"),
+        (FIGURE_7, commit(6, 4), "No run commits"),
         ("2 1", LogsRun::Start(None), "never fall"),
     ] {
         let said = ask(&mut page, Question::RunLogs(text.to_owned(), wanted));
         assert!(refusal(&said).unwrap().contains(why), "{said:?}");
     }
+}
+
+#[test]
+fn the_way_to_the_logs_ends_with_what_was_typed_also_in_a_link() {
+    let mut page = Page::after(1);
+    let text = "1 1 term 3 vote 1 commit 2; 1 1 term 3 vote 2 commit 1; 1 term 3 vote none crashed";
+    let end = run(&mut page, text, LogsRun::History).end;
+    let last = page.look(end.0);
+    let nodes = last.nodes.iter().map(|node| {
+        let status = node.status.as_ref().unwrap();
+        (
+            node.runs,
+            status.term.0,
+            status.voted_for.map(|id| id.0),
+            status.commit_index.0,
+        )
+    });
+    assert_eq!(
+        Vec::from_iter(nodes),
+        [(true, 3, Some(1), 2), (true, 3, Some(2), 1), (false, 3, None, 0)]
+    );
+    assert_safe_and_linked(&mut page, last.hash);
 }
 
 #[test]
@@ -109,6 +133,14 @@ fn every_sentence_about_logs_is_translated() {
         "2; term 1",
         "1 2 commit 2; 1 2; 1 3",
         "1; 2; 3; 4; 5; 6; 7; 8",
+        "1 2 term 2 vote 1; 1 term 2 vote 2; 1 term 2 vote 2",
+        "1 2 term 2 commit 1; 1 term 2; 1 term 1",
+        "1 term 2 vote 2; 1 term 1; 1",
+        "1 term 2 vote none; 1 term 1",
+        "1 1 term 2 vote 2; 1 term 2; 1 term 1",
+        "1 2 vote 1; 1 1 term 2; 1 term 1",
+        "1 2 4; 1 2 4; 1 2 term 3 commit 2; 1 2 4; 1 3",
+        "1 term 2 vote 1 commit 1; 1 term 2 vote 2 commit 1",
         "",
         "1 x",
         "1 - 1",

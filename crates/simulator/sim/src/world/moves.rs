@@ -117,6 +117,7 @@ impl World<'_> {
             Move::Deliver { from, to, number } => self.deliver_held((from, to), number, None),
             Move::DeliverPart { from, to, number, last } => self.deliver_held((from, to), number, Some(last)),
             Move::Flush(node) => self.finish_oldest_flush(node).map(drop),
+            Move::Crash(node) => self.act(&UserAction::Crash(node)),
             Move::Restart(node) => {
                 self.act(&UserAction::Crash(node))?;
                 self.act(&UserAction::Start(node))

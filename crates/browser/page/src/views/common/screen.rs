@@ -142,6 +142,22 @@ impl Screen<'_> {
         }
     }
 
+    /// Returns the names from *Set up logs* for the first nodes. A view that calls this follows them.
+    pub(crate) fn given_names(&self) -> &[String] {
+        self.page().filter(|model| model.shows_past()).map_or(&[], |model| {
+            signals().panel.track();
+            model.given_names()
+        })
+    }
+
+    /// Returns the name that a person has typed for a node. It is empty if there is none, or if it only repeats the node's number.
+    pub(crate) fn given_name(&self, id: NodeId) -> String {
+        let name = self.given_names().get(usize::from(id.0) - 1);
+        name.filter(|name| **name != id.0.to_string())
+            .cloned()
+            .unwrap_or_default()
+    }
+
     /// Returns the instant.
     pub(crate) fn at(&self) -> Instant {
         match self.origin {

@@ -1,37 +1,22 @@
 //! The given logs as cells. Each shows whether its entry is safe, and a click explains or changes it.
 
 use leptos::prelude::*;
-use page_protocol::{LogCell, LogsReport, LogsRun};
+use page_protocol::{Fate, LogCell, LogsReport, LogsRun};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};
 
-use super::{answered, change, chosen_cell, report_text, run, unless, with_setup};
+use super::{answered, change, chosen_cell, has_run, report_text, run, unless, with_setup};
 use crate::model::given_logs::LogsCommand;
 use crate::shell::browser;
 use crate::state::given_logs::LogEdit;
 use crate::views::common::widgets::{self, act, item, list, pressed};
 
-/// What can become of an entry.
-#[derive(Clone, Copy, PartialEq)]
-enum Fate {
-    Safe,
-    /// The node of this row can overwrite it.
-    Open(usize),
-    /// It breaks a rule.
-    Wrong,
-    Unknown,
-}
-
 fn term_of(report: &LogsReport, LogCell { row, index }: LogCell) -> Option<u8> {
     report.given.nodes.get(row)?.log.get(index - 1).copied()
 }
 
-fn fate_of(report: &LogsReport, cell: LogCell) -> Fate {
-    match report.overwriters.get(cell.row).and_then(|log| log.get(cell.index - 1)) {
-        Some(overwriter) => overwriter.map_or(Fate::Safe, Fate::Open),
-        None if report.culprits.contains(&cell) => Fate::Wrong,
-        None => Fate::Unknown,
-    }
+fn fate_of(report: &LogsReport, cell: LogCell) -> Option<Fate> {
+    report.fates.get(cell.row)?.get(cell.index - 1).copied()
 }
 
 /// Returns the chosen entry, if it still exists.
@@ -39,20 +24,27 @@ fn chosen(report: &LogsReport) -> Option<LogCell> {
     chosen_cell().get().filter(|cell| term_of(report, *cell).is_some())
 }
 
-fn overwriter_of_chosen(report: &LogsReport) -> Option<String> {
-    let Fate::Open(row) = fate_of(report, chosen(report)?) else {
-        return None;
-    };
-    Some(report.given.nodes.get(row)?.name.clone())
+fn overwriter(fate: Fate) -> Option<usize> {
+    match fate {
+        Fate::Safe => None,
+        Fate::Open { overwriter, .. } | Fate::Doomed { overwriter } => Some(overwriter),
+    }
+}
+
+fn committer(fate: Fate) -> Option<usize> {
+    match fate {
+        Fate::Open { committer, .. } => Some(committer),
+        Fate::Safe | Fate::Doomed { .. } => None,
+    }
+}
+
+fn is_doomed(report: &LogsReport, cell: LogCell) -> bool {
+    matches!(fate_of(report, cell), Some(Fate::Doomed { .. }))
 }
 
 fn heading(report: &LogsReport) -> String {
-    match report
-        .overwriters
-        .iter()
-        .map(|log| log.iter().filter(|by| by.is_none()).count())
-        .max()
-    {
+    let safe = |fates: &Vec<Fate>| fates.iter().filter(|fate| **fate == Fate::Safe).count();
+    match report.fates.iter().map(safe).max() {
         None => "Logs".to_owned(),
         Some(0) => "No entry is safe yet.".to_owned(),
         Some(index) => format!("The filled entries, up to index {index}, are safe whatever happens next."),
@@ -62,11 +54,35 @@ fn heading(report: &LogsReport) -> String {
 fn describe(report: &LogsReport, cell: LogCell) -> String {
     let (index, term) = (cell.index, term_of(report, cell).unwrap_or_default());
     match fate_of(report, cell) {
-        Fate::Safe => format!("Entry {index} of term {term} is safe: no node without it can ever be elected."),
-        Fate::Open(_) => format!("Entry {index} of term {term} can be overwritten."),
-        Fate::Wrong => format!("Entry {index} of term {term} is part of the contradiction."),
-        Fate::Unknown => format!("Entry {index} is of term {term}."),
+        Some(Fate::Safe) => format!("Entry {index} of term {term} is safe: no node without it can ever be elected."),
+        Some(Fate::Open { .. }) => format!("Entry {index} of term {term} may still be committed, or be overwritten."),
+        Some(Fate::Doomed { .. }) => {
+            format!(
+                "Entry {index} of term {term} is doomed: no node with it can ever be elected, so it is never committed."
+            )
+        }
+        None if report.culprits.contains(&cell) => {
+            format!("Entry {index} of term {term} is part of the contradiction.")
+        }
+        None => format!("Entry {index} is of term {term}."),
     }
+}
+
+/// Names a node that can decide the fate of the chosen entry, and offers the run in which it does.
+fn future(
+    (name, words, label): (&'static str, &'static str, &'static str),
+    leader: fn(Fate) -> Option<usize>,
+    wanted: fn(LogCell) -> LogsRun,
+) -> AnyView {
+    let node = move |it: &LogsReport| Some(it.given.nodes.get(leader(fate_of(it, chosen(it)?)?)?)?.name.clone());
+    let show = act(move || chosen_cell().get_untracked().map(wanted).into_iter().for_each(run));
+    view! {
+        <p class="setup-future" hidden=unless(move |it| node(it).is_some())>
+            <span>{words}</span>" "<b data-own-text="">{report_text(move |it| node(it).unwrap_or_default())}</b>" "
+            <button data-do=name hidden=unless(has_run) on:click=show>{label}</button>
+        </p>
+    }
+    .into_any()
 }
 
 /// Returns a list of so many views, numbered from 0. Each stays while the logs change, so it keeps the focus.
@@ -103,29 +119,24 @@ pub(super) fn section() -> AnyView {
         Some(cell) => describe(report, cell),
         None => "Choose an entry to ask about it or to change it.".to_owned(),
     };
-    let overwrite = act(|| {
-        chosen_cell()
-            .get_untracked()
-            .map(LogsRun::Overwrite)
-            .into_iter()
-            .for_each(run)
-    });
+    let has_doomed = |it: &LogsReport| {
+        it.fates
+            .iter()
+            .flatten()
+            .any(|fate| matches!(fate, Fate::Doomed { .. }))
+    };
     view! {
         <section class="setup-entries">
             <h3>{report_text(heading)}</h3>
+            <p class="hint" hidden=unless(has_doomed)>"The crossed-out entries are doomed. The other outlined ones may still be committed."</p>
             <div class="setup-grid" on:keydown=widgets::on(|event| follow_arrow(&event).unwrap_or_default())>
                 <div aria-hidden="true"><span></span><div>{numbered(longest, |at| view! { <span>{at + 1}</span> }.into_any())}</div></div>
                 {numbered(|report| report.given.nodes.len(), node_row)}
             </div>
-            <div class="setup-chosen">
-                <p role="status">
-                    <span>{report_text(explanation)}</span>" "
-                    <span hidden=unless(|it| overwriter_of_chosen(it).is_some())>
-                        <span>"This node lacks it, and can still become leader:"</span>" "
-                        <b data-own-text="">{report_text(|it| overwriter_of_chosen(it).unwrap_or_default())}</b>
-                    </span>
-                </p>
-                <button data-do="overwrite-entry" hidden=unless(|it| overwriter_of_chosen(it).is_some()) on:click=overwrite>"Show this run"</button>
+            <div class="setup-chosen" role="status">
+                <p>{report_text(explanation)}</p>
+                {future(("commit-entry", "This node has it, and can still become leader:", "Show its commit"), committer, LogsRun::Commit)}
+                {future(("overwrite-entry", "This node lacks it, and can still become leader:", "Show its loss"), overwriter, LogsRun::Overwrite)}
             </div>
             <div class="setup-edits">
                 {edit_button("Lower its term", |it| Some(LogEdit::ChangeTerm(chosen(it)?, -1)))}
@@ -174,13 +185,14 @@ fn node_row(row: usize) -> AnyView {
 
 fn entry(cell: LogCell) -> AnyView {
     let term = move |report: &LogsReport| term_of(report, cell).unwrap_or_default();
-    let has_fate = move |fate| unless(move |report| fate_of(report, cell) != fate);
+    let is = move |so: fn(&LogsReport, LogCell) -> bool| unless(move |report| !so(report, cell));
     // Tab stops once in each log. The arrow keys lead on from there.
     let is_stop =
         move |it: &LogsReport| chosen(it).filter(|it| it.row == cell.row).map_or(1, |it| it.index) == cell.index;
     view! {
         <button data-cell=format!("{} {}", cell.row, cell.index) data-hue=report_text(move |it| (term(it) % 5).to_string())
-            class:safe=has_fate(Fate::Safe) class:culprit=has_fate(Fate::Wrong)
+            class:safe=is(|it, cell| fate_of(it, cell) == Some(Fate::Safe)) class:doomed=is(is_doomed)
+            class:culprit=is(|it, cell| it.culprits.contains(&cell))
             tabindex=report_text(move |it| if is_stop(it) { "0" } else { "-1" }.to_owned())
             aria-label=report_text(move |it| describe(it, cell)) aria-current=report_text(move |it| pressed(chosen(it) == Some(cell)))
             on:click=act(move || chosen_cell().set(Some(cell)))>{report_text(move |it| term(it).to_string())}</button>

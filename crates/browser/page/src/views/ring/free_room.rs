@@ -28,7 +28,7 @@ impl Room {
         room.avoid(
             ring,
             ring,
-            &format!(".node, .node-term, .node-caption, .node-tags, {selector}"),
+            &format!(".node, .node-name, .node-term, .node-caption, .node-tags, {selector}"),
         );
         room
     }

@@ -34,6 +34,8 @@ const PLACES: usize = 3;
 const TERMS_HEIGHT: i32 = 15;
 /// Below this width, a heading has no room for a number.
 const NUMBER_WIDTH_MIN: u32 = 14;
+/// The most letters of a given name for which a row has room.
+const NAME_LETTERS_MAX: usize = 8;
 
 type Table = Memo<log_table::LogTable>;
 
@@ -89,7 +91,8 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
     let is_early =
         move |screen: &Screen| detail.get() == Detail::Plain && screen.page().is_some_and(|page| page.is_untouched());
     view! {
-        <section class="log-table" data-terms=flag(move |_| detail.get() == Detail::Terms) aria-label="Each node’s log" tabindex="-1" data-marks="log entry no-op session snapshot configuration" style:--fold=text(move |_| table.read().fold_width.to_string())>
+        <section class="log-table" data-terms=flag(move |_| detail.get() == Detail::Terms) aria-label="Each node’s log" tabindex="-1" data-marks="log entry no-op session snapshot configuration" style:--fold=text(move |_| table.read().fold_width.to_string())
+            style:--name=source.text(name_width)>
             <div class="log-head">
                 <h3>"Each node’s log"</h3>
                 {source.is_page().then(log_tools::buttons)}
@@ -128,12 +131,22 @@ fn outline_meaning(screen: &Screen) -> String {
     .to_owned()
 }
 
+/// Returns the room for the names that a person has typed, in letters.
+fn name_width(screen: &Screen) -> String {
+    let letters = screen
+        .given_names()
+        .iter()
+        .map(|name| name.chars().count().min(NAME_LETTERS_MAX) + 1);
+    letters.max().unwrap_or(0).to_string()
+}
+
 fn detail_of(screen: &Screen) -> Detail {
     let (area, is_unfolded) = (screen.lesson(|view| view.lights.area), screen.is_unfolded(Part::Logs));
     match area {
         _ if is_unfolded && log_terms::are_shown() => Detail::Terms,
         _ if is_unfolded => Detail::Words,
         Some(Some(Area::Terms)) => Detail::Terms,
+        None if !screen.given_names().is_empty() => Detail::Terms,
         Some(_) => Detail::Indexes,
         // A card names entries by their indexes.
         None if screen.page().is_some() && asking::is_card_open() => Detail::Indexes,
@@ -220,7 +233,7 @@ fn row(source: Source, table: Table, scroll: Scroll, id: NodeId) -> impl IntoVie
     view! {
         <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()
             on:click=widgets::on(move |event| if source.is_page() { open_card(id, scroll, &event) })>
-            <b aria-hidden="true">{id.0.to_string()}</b>
+            <b aria-hidden="true">{id.0.to_string()}<small data-own-text="">{source.text(move |screen| screen.given_name(id))}</small></b>
             <span class="entries" role="img" aria-label=source.text(move |screen| describe_log(screen, id))>{follow(entries)}</span>
             {source.is_page().then(|| log_tools::progress(id))}
             <span class="own-queue" data-why=question>{follow(own_items)}</span>

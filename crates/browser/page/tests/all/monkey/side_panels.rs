@@ -9,7 +9,7 @@ use page::model::searches::SearchCommand;
 use page::model::{Command, Input, LaterInput, Reply};
 use page::state::given_logs::LogEdit;
 use page::state::inside::selection::SideTab;
-use page_protocol::{FutureFault, FutureOutcome, FutureQuestion, LIVE};
+use page_protocol::{FutureFault, FutureOutcome, FutureQuestion, LIVE, LogCell, LogsRun, Question};
 use raft_core::{NodeId, Rule};
 use story::Tempo;
 
@@ -123,6 +123,32 @@ fn quick_clicks_on_given_logs_build_on_each_other_and_can_be_undone() {
         (lengths(&page), &page.model.logs_setup().refusal[..]),
         (vec![3, 1, 1], "")
     );
+}
+
+#[test]
+fn the_runs_of_given_logs_and_their_branches_have_the_typed_names_and_the_live_run_has_none() {
+    let (mut page, entry) = (Page::calm(0, 3), LogCell { row: 0, index: 2 });
+    page.send(Command::SetTempo(Tempo::Full));
+    for wanted in [
+        LogsRun::History,
+        LogsRun::Overwrite(entry),
+        LogsRun::Commit(entry),
+        LogsRun::Start(None),
+    ] {
+        let (ticket, text) = (page.ticket(), "Alice: 1 2; <i>: 1 crashed; (c) 1 3".to_owned());
+        page.send(Command::AskAboutShown(ticket, Question::RunLogs(text, wanted)));
+        page.wait_until("the run", |page| page.model.shown_run() != LIVE);
+        let run = page.model.shown_run();
+        assert_eq!(page.model.given_names(), ["Alice", "<i>", "(c)"]);
+        page.send(PlayerCommand::LookAt(run, raft_core::Instant(50_000)));
+        page.wait_for_recorder();
+        page.send(Command::CrashOrStart(NodeId(1)));
+        page.wait_until("a branch", |page| page.model.shown_run() != run);
+        assert_eq!(page.model.given_names(), ["Alice", "<i>", "(c)"]);
+        page.send(PlayerCommand::ShowPresent);
+        page.wait_until("the present", |page| !page.model.shows_past());
+        assert!(page.model.given_names().is_empty());
+    }
 }
 
 #[test]
