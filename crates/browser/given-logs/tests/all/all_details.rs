@@ -183,6 +183,6 @@ fn a_yes_has_a_run_to_all_that_was_typed_and_no_run_refutes_a_no() {
 #[test]
 #[ignore = "slow: cargo xtask test --only sweeps"]
 fn the_answers_about_details_hold_with_more_terms_and_nodes() {
-    compare::<3>(3, 5);
+    compare::<3>(3, 41);
     compare::<4>(1, 1);
 }

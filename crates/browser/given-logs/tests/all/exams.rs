@@ -227,7 +227,7 @@ fn the_largest_logs_have_runs_that_fit_into_a_file() {
     let mut largest = given(&Vec::from_iter((0..9).map(log)));
     assert_witnesses_replay(&report(&largest));
     for (row, node) in largest.nodes.iter_mut().enumerate() {
-        (node.term, node.commit, node.is_down) = (Some(99), Some(0), row == 0);
+        (node.term, node.commit, node.is_down) = ((row == 3).then_some(99), Some(0), row == 0);
     }
     assert_witnesses_replay(&report(&largest));
 }
