@@ -239,11 +239,12 @@ impl<'a> Director<'a> {
         let mut ahead = self.rows_with(|_, node| own.term < node.term && node.term < term);
         if ahead.is_empty() {
             ahead = self.rows_with(|other, node| {
-                node.role != Role::Leader && node.term < term && may_stand(&self.goal, other, term - 1)
+                other != row && node.term <= own.term && own.term + 1 < term && may_stand(&self.goal, other, term - 1)
             });
         }
         let other = *ahead.first().ok_or(DISAGREES)?;
         if self.seen(other)?.term <= own.term {
+            self.step_down(other, term - 1)?;
             self.stand(other, term - 1)?;
         }
         self.learn_term(row, other)
