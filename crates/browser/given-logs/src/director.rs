@@ -217,15 +217,16 @@ impl<'a> Director<'a> {
             // A single node wins whenever it stands. The restart takes its new entry.
             self.restart(0)?;
         }
-        // A node that must reach a term without a vote and without a leader may need an old request for that.
+        // A node that must reach a term without a vote and without an append may need an old request for that.
         let needs_request = |row: usize, node: Seen| {
             let (goal, has_request) = (&self.goal.nodes[row], self.requests.keys().any(|key| key.0 == row));
             let last = goal.current_term();
-            goal.has_not_voted
-                && !has_request
-                && node.term < term
-                && term < last
-                && leader_log(&self.goal, last).is_none()
+            let is_in_time = goal.has_not_voted && !has_request && node.term < term && term < last;
+            let fears_commit = |own| goal.log.len() > own && self.goal.nodes.iter().any(|it| it.commit > Some(own));
+            is_in_time
+                && leader_log(&self.goal, last).is_none_or(|_| {
+                    !goal.log.contains(&last) && goal.commit.is_some_and(|it| it > 0 && fears_commit(it))
+                })
         };
         (self.rows_with(needs_request).into_iter()).try_for_each(|row| self.stand(row, term))
     }
@@ -272,6 +273,12 @@ impl<'a> Director<'a> {
             return self.stand(row, term);
         }
         if let Some(leader) = leader {
+            // An append that fits would also bring the leader's commit index.
+            let (sender, commit) = (self.seen(leader)?, self.goal.nodes[row].commit);
+            let fits = own.log.starts_with(before_term(&sender.log, term));
+            if fits && commit.is_some_and(|commit| (1..sender.commit).contains(&commit)) {
+                return self.learn_term(row, leader);
+            }
             return self.make_durable(self.delivery_up_to(leader, row, 0)?, row);
         }
         let mut others = self.rows_with(|other, node| {

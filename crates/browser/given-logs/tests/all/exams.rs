@@ -174,6 +174,8 @@ fn the_run_has_the_given_terms_votes_commit_indexes_and_crashes() {
             .replace("down", "term 8 vote leader down")
             .replace("7 7", "7 7 commit 9"),
         "1 1 term 4 vote 1",
+        // The first node must learn the term from an answer, because an append would raise its commit index.
+        "1 1 term 4 vote none commit 1; 1 1 4 term 4 vote 2 commit 2; 1 1 4 term 4 vote 2 commit 2",
         // Two earlier leaders must step down without a restart.
         "1 2 term 6 vote 3 commit 1; 1 4 term 4 vote 3 commit 2; 1 4 term 6 vote 3 commit 2",
         "term 99; -; -",
