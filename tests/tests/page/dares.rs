@@ -12,7 +12,7 @@ use crate::what_if::copied;
 pub(crate) const MOVES: [(&str, &str); 3] = [
     ("[data-do=cut]", "The network is cut."),
     ("[data-do=push]", "each side has a leader"),
-    ("[data-do=repair]", "is gone"),
+    ("[data-do=repair]", "lacks it"),
 ];
 
 /// Waits until the stage stands still, and says this.
@@ -104,7 +104,7 @@ fn the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link() {
         page.click("[data-do=pair-dare]");
         waits_with(page, "Your move.");
         page.click("[data-do=dare-show]");
-        waits_with(page, "is gone");
+        waits_with(page, "lacks it");
         page.click("[data-do=dare-try]");
         waits_with(page, "Your move.");
     });

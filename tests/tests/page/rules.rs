@@ -82,7 +82,7 @@ fn the_page_names_and_shows_the_first_step_that_breaks_a_rule() {
         says(page, ".runs", "rule off");
         page.crash(leader);
         says(page, ".missing-rule", "breaks the rule “keep the term in a pre-vote”");
-        says(page, ".verdicts", "safe");
+        says(page, ".verdicts", "wrong step");
 
         page.click("[data-do=wrong-step]");
         let shown_us = eventually(30.0, "the instant of the step", || past(page)["at_us"].as_u64());

@@ -5,6 +5,10 @@
 //!
 //! A crash, a start or a cut lets no time pass while a hold is still true. For example, a learner can crash three nodes one after the
 //! other between the answer "ok" and the end of their flushes.
+//!
+//! After the win, the learner can still pop, until an answer proves the harm. These pops are no moves.
+
+mod position;
 
 use std::collections::BTreeMap;
 
@@ -29,6 +33,8 @@ const CALM: Duration = Duration::from_millis(400);
 const TURN_MAX: Duration = Duration::from_millis(2_000);
 /// How long the run goes on after the harm, so that the other nodes hear of it: a heartbeat, its refusal, and the next append.
 const AFTER_HARM: Duration = Duration::from_millis(120);
+/// How long it goes on after a pop of the proof, so that the followers apply it.
+const AFTER_POP: Duration = Duration::from_millis(20);
 /// How long the same moves with the rule are watched after the last one.
 const WATCHED_WITH_RULE: Duration = Duration::from_millis(3_000);
 
@@ -41,11 +47,26 @@ pub enum Turn {
     Wait,
 }
 
+impl Turn {
+    /// Returns its operation, if it is one pop.
+    pub fn pop(&self) -> Option<&Operation> {
+        let Turn::Move(actions) = self else { return None };
+        match &actions[..] {
+            [
+                UserAction::Submit(call)
+                | UserAction::Simulate(SimulatedFault::Call(.., call) | SimulatedFault::CallInTurn(.., call)),
+            ] => Some(call).filter(|call| matches!(call, Operation::Write(ftqueue::Write::Pop { .. }))),
+            _ => None,
+        }
+    }
+}
+
 /// A dare in progress. Create it with [`Attempt::new`], pass it each turn with [`Attempt::take`], and show [`Attempt::judge`].
 #[derive(Debug)]
 pub struct Attempt<'a> {
     step: &'a Step,
     dare: &'a Dare,
+    setup: Setup,
     stage: Simulation,
     judge: Judge,
     /// The instant of the prepared position, and the number of its actions.
@@ -57,7 +78,8 @@ pub struct Attempt<'a> {
     /// The entry of each confirmed item, as the logs had it at the answer.
     entries: BTreeMap<i64, (LogIndex, Term)>,
     confirmed: Option<i64>,
-    harm: Option<Harm>,
+    /// The numbers of the turns and of all actions at the win.
+    won_after: Option<(usize, usize)>,
 }
 
 impl<'a> Attempt<'a> {
@@ -68,10 +90,11 @@ impl<'a> Attempt<'a> {
     pub fn new(lesson: &'a Lesson, seed: u64) -> Result<Attempt<'a>, LessonError> {
         let (step, dare) = (&lesson.steps[0], lesson.dare());
         let dare = dare.ok_or_else(|| LessonError::at(step.line, "this challenge has no line “moves:”"))?;
-        let mut stage = Simulation::new(&Setup {
+        let setup = Setup {
             seed,
             ..lesson.setup.clone()
-        });
+        };
+        let mut stage = Simulation::new(&setup);
         let names = play(lesson, &mut stage)?.names;
         if lesson.setup.rules != Rules::default() || stage.moment().rules().ablated().len() != 1 {
             let why = "the script before a line “moves:” must switch one rule off, with “do: switch off the rule …”";
@@ -83,12 +106,13 @@ impl<'a> Attempt<'a> {
             dare,
             judge: Judge::new(step, &stage.moment(), names),
             began: (stage.now(), stage.actions().len()),
+            setup,
             stage,
             turns: Vec::new(),
             hold: None,
             entries: BTreeMap::new(),
             confirmed: None,
-            harm: None,
+            won_after: None,
         };
         attempt.hold = attempt.holds().iter().position(|holds| *holds);
         Ok(attempt)
@@ -136,10 +160,14 @@ impl<'a> Attempt<'a> {
         }
     }
 
-    /// Takes a turn, and runs to the next stop. Reports whether it did: not after a win, beyond the limits, or for a move that changes nothing.
+    /// Takes a turn, and runs to the next stop. Reports whether it did: not beyond the limits, or for a move that changes nothing.
+    /// After a win, it takes only a pop that leads towards the proof.
     pub fn take(&mut self, mut turn: Turn) -> bool {
-        if self.is_won() || self.turns.len() >= TURNS_MAX {
+        if self.turns.len() >= TURNS_MAX {
             return false;
+        }
+        if self.is_won() {
+            return self.prove(turn);
         }
         let mut may_stay = false;
         if let Turn::Move(actions) = &mut turn {
@@ -165,12 +193,22 @@ impl<'a> Attempt<'a> {
 
     /// Returns the actions of the moves.
     pub fn moves(&self) -> &[(Instant, UserAction)] {
-        &self.stage.actions()[self.began.1..]
+        let all = self.stage.actions();
+        &all[self.began.1..self.won_after.map_or(all.len(), |(_, actions)| actions)]
+    }
+
+    /// Returns the pops after the win.
+    pub fn proof(&self) -> &[(Instant, UserAction)] {
+        &self.stage.actions()[self.began.1 + self.moves().len()..]
     }
 
     /// Counts the moves.
     pub fn move_count(&self) -> u32 {
-        self.turns.iter().filter(|turn| **turn != Turn::Wait).count() as u32
+        let turns = self
+            .turns
+            .iter()
+            .take(self.won_after.map_or(usize::MAX, |(turns, _)| turns));
+        turns.filter(|turn| **turn != Turn::Wait).count() as u32
     }
 
     /// Returns the instant at which time waits.
@@ -188,8 +226,9 @@ impl<'a> Attempt<'a> {
         let (mut judge, moment) = (self.judge.clone(), self.stage.moment());
         let fill = |caption: &crate::sentence::Caption| caption.fill(&moment, &self.judge.names).0;
         let hints = self.dare.hints.iter().map(fill);
-        let lost = self.harm.and_then(|harm| match harm {
-            Harm::Lost(item) => Some(item),
+        let harm = self.harm();
+        let lost = harm.and_then(|harm| match harm {
+            Harm::Lost { item, .. } | Harm::Skipped { item, .. } => Some(item),
             _ => None,
         });
         judge.view.dare = Some(DareView {
@@ -197,10 +236,11 @@ impl<'a> Attempt<'a> {
             began: self.began.0,
             stands_at: self.stands_at(),
             prompt: self.hold.map(|hold| fill(&self.dare.holds[hold].0)),
+            position: self.hold.and_then(|_| position::of(&moment, self.began.0)),
             moves_max: self.dare.moves_max,
             hints: hints.chain(judge.view.hint.clone()).collect(),
             confirmed: lost.or(self.confirmed),
-            harm: self.harm,
+            harm,
             lost_entry: lost.and_then(|item| self.entries.get(&item).copied()),
             is_solution: false,
         });
@@ -214,7 +254,7 @@ impl<'a> Attempt<'a> {
         actions.retain(|(_, action)| !matches!(action, UserAction::SetRules(_)));
         let mut actions = actions.into_iter().peekable();
         loop {
-            if let Some(harm) = twin.moment().harm() {
+            if let Some(&harm) = twin.moment().harms().first() {
                 return Some(harm);
             }
             if let Some((_, action)) = actions.next_if(|(at, _)| *at <= twin.now()) {
@@ -249,8 +289,8 @@ impl<'a> Attempt<'a> {
         loop {
             self.observe();
             if self.is_won() {
-                self.hold = None;
-                return self.show_harm();
+                (self.hold, self.won_after) = (None, Some((self.turns.len(), self.stage.actions().len())));
+                return self.show_harm(AFTER_HARM);
             }
             let are_true = self.holds();
             self.hold = (0..are_true.len()).find(|hold| are_true[*hold] && !were_true[*hold]);
@@ -280,11 +320,49 @@ impl<'a> Attempt<'a> {
         }
     }
 
-    /// Lets the run go on for a moment, unless the harm ends.
-    fn show_harm(&mut self) {
-        let until = self.stage.now() + AFTER_HARM;
-        self.harm = self.stage.moment().harm();
-        while self.stage.moment().harm() == self.harm && self.stage.advance(until) {}
+    /// Returns the harm that the stop shows, once the dare is won.
+    fn harm(&self) -> Option<Harm> {
+        self.stage.moment().harms().first().copied().filter(|_| self.is_won())
+    }
+
+    /// Lets the run go on for a moment, and stops at the last instant that shows harm. A pop on its way hides the harm for some time.
+    fn show_harm(&mut self, time: Duration) {
+        let (until, mut shown_at) = (self.stage.now() + time, self.stage.now());
+        while self.stage.advance(until) {
+            shown_at = self.harm().map_or(shown_at, |_| self.stage.now());
+        }
+        self.return_to(shown_at);
+    }
+
+    /// Pops beside the leader whose queue shows the harm. Reports whether the turn is a pop, and the harm still shows after its answer.
+    fn prove(&mut self, turn: Turn) -> bool {
+        let (Some(leader), Some(pop)) = (self.harm().and_then(Harm::leader), turn.pop()) else {
+            return false;
+        };
+        let (stood_at, pop) = (self.stage.now(), SimulatedFault::Call(leader, None, pop.clone()));
+        let answered = |moment: Moment| moment.past.calls.back().is_some_and(|call| call.ended.is_some());
+        self.stage.skip_to(self.next_move_at());
+        let is_sent = self.stage.act(&UserAction::Simulate(pop)).is_ok();
+        while !answered(self.stage.moment()) && self.stage.advance(stood_at + TURN_MAX) {}
+        if !is_sent || !answered(self.stage.moment()) || self.harm().is_none() {
+            self.return_to(stood_at);
+            return false;
+        }
+        self.turns.push(turn);
+        self.show_harm(AFTER_POP);
+        true
+    }
+
+    /// Runs the cluster again up to an earlier instant.
+    fn return_to(&mut self, until: Instant) {
+        if until < self.stage.now() {
+            let before = std::mem::replace(&mut self.stage, Simulation::new(&self.setup));
+            for (at, action) in before.actions().iter().filter(|(at, _)| *at <= until) {
+                self.stage.skip_to(*at);
+                let _ = self.stage.act(action);
+            }
+            self.stage.skip_to(until);
+        }
     }
 }
 

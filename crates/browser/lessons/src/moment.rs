@@ -7,7 +7,7 @@ use ftqueue::{Answer, Operation, QueueError};
 use node::Node;
 use node::Replica;
 use node::protocol::{NodeEvent, Reply};
-use page_protocol::{Harm, Receipt};
+use page_protocol::{Earlier, Harm, Receipt, Witnesses};
 use raft_core::{
     CommitHold, Configuration, Event, Features, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Role,
     Rules, Standing, Term, View, VoteRefusal,
@@ -152,30 +152,23 @@ impl<'a> Moment<'a> {
             .then_some(leader)
     }
 
-    /// Returns how the cluster contradicts the answers that its clients have got, if it does.
-    pub(crate) fn harm(&self) -> Option<Harm> {
+    /// Returns all harm that the answers and the queue of the leader show, the most telling first.
+    pub(crate) fn harms(&self) -> Vec<Harm> {
         let receipts = self.past.calls.iter().map(|call| Receipt {
             operation: &call.operation,
             sent: call.invoked,
             answer: call.ended.and_then(|(at, result)| Some((at, result?))),
         });
-        let leader = self.answering_leader();
-        Harm::find(&Vec::from_iter(receipts), &|qid| {
-            let queue = leader?.queues().queues().find(|queue| queue.qid == qid)?;
-            Some(queue.items.iter().copied().collect())
-        })
+        let witnesses = Witnesses {
+            nodes: self.members.iter().filter_map(|it| Some((it.node?, it.runs))).collect(),
+            beside: self.past.beside,
+        };
+        Harm::find(&Vec::from_iter(receipts), &Earlier::default(), &witnesses)
     }
 
-    /// Returns the leader that must have every confirmed write, if it is on the client's side of a cut. It has applied an entry of its own
-    /// term, and no log has a later one.
-    fn answering_leader(&self) -> Option<&'a Node> {
-        let leader = self.leader()?;
-        let ids = Vec::from_iter(self.members.iter().map(|member| member.id));
-        let is_cut = |from, to| self.member(from).is_some_and(|member| !member.reaches(to));
-        let is_near = (self.past.beside).is_none_or(|id| trace::side_of(id, &ids, &is_cut).contains(&leader.id));
-        let is_latest = self.members.iter().all(|member| member.log_end().0 <= leader.term());
-        let has_applied = leader.term_at(leader.view()?.last_applied) == Some(leader.term());
-        leader.node.filter(|_| is_near && is_latest && has_applied)
+    /// Reports whether the condition “the client is harmed” holds.
+    pub(crate) fn harms_client(&self) -> bool {
+        self.harms().into_iter().any(Harm::harms_client)
     }
 
     /// Reports whether there is a leader, all members run, and no link is cut.

@@ -1,5 +1,7 @@
 //! A *dare* is a challenge in turns: one rule of Raft is off, and a visitor tries to harm their own queue. Time stands between the moves.
 
+use std::fmt;
+
 use raft_core::{Instant, LogIndex, Rule, Term};
 use serde::{Deserialize, Serialize};
 
@@ -28,18 +30,52 @@ pub struct DareView {
     pub began: Instant,
     /// The instant at which time waits.
     pub stands_at: Instant,
-    /// Why it waits there. `None`: nothing moves any more.
+    /// The text of the line `hold:` at which it waits. `None`: nothing moves any more.
     pub prompt: Option<String>,
+    /// What matters most in the cluster at that hold.
+    pub position: Option<Position>,
     /// The most moves.
     pub moves_max: u32,
     /// The hints, from the mildest to the whole solution.
     pub hints: Vec<String>,
     /// The item whose push the cluster has confirmed last, or the one that is harmed.
     pub confirmed: Option<i64>,
-    /// The harm that has won the dare.
+    /// The harm to the client that the stop shows, once the dare is won.
     pub harm: Option<Harm>,
     /// The index and the term of the entry that a lost item had.
     pub lost_entry: Option<(LogIndex, Term)>,
     /// Whether the moves are those of *Show me*.
     pub is_solution: bool,
+}
+
+/// A statement about the cluster at a stop. `Display` says it in English.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
+pub enum Position {
+    /// The push of the item is confirmed. The network is cut, and each side has a leader.
+    Divided { item: i64 },
+    /// The push of the item is confirmed, and so many of all nodes have it on their disks.
+    Confirmed { item: i64, disks: usize, all: usize },
+    /// The push of the item has no answer, and so many of all nodes have it on their disks.
+    Unanswered { item: i64, disks: usize, all: usize },
+    /// No running node is a leader.
+    NoLeader,
+    /// A link is cut.
+    Cut,
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            Position::Divided { item } => format!("You have your “ok” for {item}, and each side has a leader."),
+            Position::Confirmed { item, disks, all } => {
+                format!("You have your “ok” for {item}. It is on {disks} of {all} disks.")
+            }
+            Position::Unanswered { item, disks, all } => {
+                format!("{item} is on {disks} of {all} disks, but you have no answer yet.")
+            }
+            Position::NoLeader => "No node leads.".to_owned(),
+            Position::Cut => "The network is cut.".to_owned(),
+        })
+    }
 }

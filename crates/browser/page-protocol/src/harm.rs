@@ -1,32 +1,55 @@
-//! Finds the harm that a client can notice: the cluster contradicts an answer that it has given.
+//! Defines harm, for dares, comparisons, the story and the verdict: an answer that a single queue could not have given, two leaders of
+//! one term, or two different entries committed at one index.
 //!
-//! A violated guarantee is not harm yet. For example, a leader without a committed entry breaks Leader Completeness at once, but the
-//! client loses its item only when that leader gets to work.
+//! A leader's queue that contradicts earlier answers counts, too: its next pops are such answers. Any other failed check is only a
+//! *wrong step*. For example, a leader without a committed entry violates Leader Completeness at once, but does harm only when it commits.
 
-use std::collections::BTreeMap;
+mod answers;
+mod evidence;
+mod finding;
+
 use std::fmt;
 
-use ftqueue::{Answer, Operation, QueueError, QueueId, Write};
-use raft_core::Instant;
+use ftqueue::{Answer, Operation, QueueError};
+use node::Node;
+use raft_core::{Instant, LogIndex, NodeId, Role, Term};
 use serde::{Deserialize, Serialize};
 
-/// How many of the last reads are compared.
-const READS_MAX: usize = 64;
+use self::answers::Calls;
+pub use self::evidence::{Earlier, Evidence};
+pub use self::finding::{Check, Finding, restates_rule, violation_text};
 
-/// A broken promise to a client. `Display` says it to that client, in English.
+/// What has gone wrong for the users of a cluster. `Display` says it in at most 16 English words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
 pub enum Harm {
-    /// The push of this item was confirmed and no pop has returned it, but the queue lacks it.
-    Lost(i64),
-    /// Pops and the queue together have an item more often than the client has pushed it.
-    Twice {
-        /// The item.
-        item: i64,
-        /// How often the client has pushed it.
-        pushed: usize,
-    },
+    /// A pop or a read has returned `got`, or found the queue empty. But `item` was confirmed earlier, and no pop can have taken it.
+    Skipped { item: i64, got: Option<i64> },
+    /// Pops have returned the item more often than it was `pushed`.
+    Twice { item: i64, pushed: usize },
+    /// A read has returned `size`. The `nearest` size that the other calls allow is another one.
+    WrongSize { size: u64, nearest: u64 },
     /// Two equal reads have different answers, although no write was in progress.
     Differ,
+    /// The push of the item was confirmed and no pop can have taken it, but the queue of this leader lacks it.
+    Lost { item: i64, leader: NodeId },
+    /// The queue of this leader has the item more often than it was `pushed`, less the times that it was `popped`.
+    Surplus {
+        item: i64,
+        pushed: usize,
+        popped: usize,
+        leader: NodeId,
+    },
+    /// The checkers have found no order of the calls that explains their answers.
+    Unexplained,
+    /// Two nodes have won the same term.
+    TwoLeaders { term: Term, first: NodeId, second: NodeId },
+    /// Entries of different terms were committed at one index, by two nodes or by one.
+    TwoCommits {
+        index: LogIndex,
+        first: NodeId,
+        second: NodeId,
+    },
 }
 
 /// A call, as its client knows it.
@@ -40,144 +63,141 @@ pub struct Receipt<'a> {
     pub answer: Option<(Instant, Result<Answer, QueueError>)>,
 }
 
-/// What the calls say about one item of a queue.
-#[derive(Clone, Copy, Default)]
-struct Account {
-    pushed: usize,
-    confirmed: usize,
-    popped: usize,
+/// The nodes at an instant.
+#[derive(Clone, Debug, Default)]
+pub struct Witnesses<'a> {
+    /// Each node, and whether it runs. One that is down has the state in which it would start.
+    pub nodes: Vec<(&'a Node, bool)>,
+    /// The node on whose side of a cut the last call was made.
+    pub beside: Option<NodeId>,
+}
+
+impl<'a> Witnesses<'a> {
+    /// Returns the leader that must have every confirmed write, if it is on the client's side of a cut. It has applied an entry of its own
+    /// term, and no log has a later one.
+    fn answering_leader(&self) -> Option<&'a Node> {
+        let all = || self.nodes.iter().map(|(node, _)| *node);
+        let leaders = (self.nodes.iter()).filter(|(node, runs)| *runs && node.view().role == Role::Leader);
+        let (leader, _) = leaders.max_by_key(|(node, _)| node.view().term)?;
+        let (view, ids) = (leader.view(), Vec::from_iter(all().map(|node| node.view().id)));
+        let is_cut = |from, to| {
+            let links = all().filter(|node| node.view().id == from).flat_map(Node::links);
+            links.into_iter().any(|(peer, link)| peer == to && link.cut)
+        };
+        let is_near = (self.beside).is_none_or(|id| trace::side_of(id, &ids, &is_cut).contains(&view.id));
+        let is_latest = all().all(|node| term_at(node, node.view().last_index()) <= Some(view.term));
+        (is_near && is_latest && term_at(leader, view.last_applied) == Some(view.term)).then_some(*leader)
+    }
+}
+
+/// Returns the term of an entry in the log, or of the last one in the snapshot.
+fn term_at(node: &Node, index: LogIndex) -> Option<Term> {
+    let view = node.view();
+    let snapshot = view.snapshot.filter(|snapshot| snapshot.last_included_index == index);
+    (view.entry(index).map(|entry| entry.term)).or(snapshot.map(|snapshot| snapshot.last_included_term))
 }
 
 impl Harm {
-    /// Holds the calls of a run against each other, and against the queues. `items` returns a whole queue of a leader that must have every
-    /// confirmed write, or `None` if there is no such leader.
-    pub fn find(calls: &[Receipt<'_>], items: &dyn Fn(QueueId) -> Option<Vec<i64>>) -> Option<Harm> {
-        if have_different_answers(calls) {
-            return Some(Harm::Differ);
-        }
-        let accounts = accounts(calls);
-        let queued = |qid, item| Some(items(qid)?.iter().filter(|own| **own == item).count());
-        // A pop without an answer may have taken any item.
-        let may_have_popped = |qid: QueueId| {
-            (calls.iter()).any(|call| call.answer.is_none() && *call.operation == Operation::Write(Write::Pop { qid }))
-        };
-        let lost = accounts.iter().find_map(|(&(qid, item), account)| {
-            let is_lost = account.confirmed > account.popped + queued(qid, item)? && !may_have_popped(qid);
-            is_lost.then_some(Harm::Lost(item))
-        });
-        lost.or_else(|| {
-            accounts.iter().find_map(|(&(qid, item), account)| {
-                let (seen, pushed) = (account.popped + queued(qid, item).unwrap_or(0), account.pushed);
-                (account.confirmed > 0 && seen > pushed).then_some(Harm::Twice { item, pushed })
+    /// Returns all harm at an instant, the most telling first: what the answers show, what the leader's queue shows, and then the
+    /// conflicts between nodes that were decided `earlier`.
+    pub fn find(calls: &[Receipt<'_>], earlier: &Earlier, witnesses: &Witnesses<'_>) -> Vec<Harm> {
+        let calls = Calls::new(calls, &earlier.items);
+        let in_queue = witnesses.answering_leader().and_then(|leader| {
+            calls.harm_in_queue(leader.view().id, &|qid| {
+                let queue = leader.queues().queues().find(|queue| queue.qid == qid)?;
+                Some(queue.items.iter().copied().collect())
             })
-        })
+        });
+        let mut all = calls.harm_in_answers();
+        all.extend(in_queue.into_iter().chain(earlier.conflicts.iter().copied()));
+        all
+    }
+
+    /// Reports whether it fulfils the condition “the client is harmed” of lessons.
+    pub fn harms_client(self) -> bool {
+        matches!(
+            self,
+            Harm::Lost { .. } | Harm::Surplus { .. } | Harm::Twice { .. } | Harm::Differ
+        )
+    }
+
+    /// Reports whether it is a conflict between nodes, which a client need not have noticed.
+    pub fn is_conflict(self) -> bool {
+        matches!(self, Harm::TwoLeaders { .. } | Harm::TwoCommits { .. })
+    }
+
+    /// Returns the item that it is about.
+    pub fn item(self) -> Option<i64> {
+        match self {
+            Harm::Skipped { item, .. } | Harm::Twice { item, .. } => Some(item),
+            Harm::Lost { item, .. } | Harm::Surplus { item, .. } => Some(item),
+            _ => None,
+        }
+    }
+
+    /// Returns the leader whose pops would prove it, if only its queue shows it so far.
+    pub fn leader(self) -> Option<NodeId> {
+        match self {
+            Harm::Lost { leader, .. } | Harm::Surplus { leader, .. } => Some(leader),
+            _ => None,
+        }
     }
 
     /// Returns its few words for the top line.
     pub fn headline(self) -> &'static str {
         match self {
-            Harm::Lost(_) => "A confirmed item is lost",
+            Harm::Skipped { .. } => "An answer skips a confirmed item",
             Harm::Twice { .. } => "An item comes twice",
-            Harm::Differ => "Two nodes give different answers",
+            Harm::WrongSize { .. } => "A read gets a wrong answer",
+            Harm::Differ => "Two reads get different answers",
+            Harm::Lost { .. } => "The leader lacks a confirmed item",
+            Harm::Surplus { .. } => "The leader has an item too many",
+            Harm::Unexplained => "The answers fit no single queue",
+            Harm::TwoLeaders { .. } => "One term has two leaders",
+            Harm::TwoCommits { .. } => "Different entries are committed",
         }
     }
 }
 
 impl fmt::Display for Harm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Harm::Lost(item) => write!(f, "You were told that {item} is safe, and it is gone."),
-            Harm::Twice { item, pushed: 1 } => write!(f, "You pushed {item} once, and it comes twice."),
-            Harm::Twice { item, .. } => write!(f, "The queue gives you {item} more often than you pushed it."),
-            Harm::Differ => f.write_str("You asked the same question twice, and got different answers."),
-        }
-    }
-}
-
-fn accounts(calls: &[Receipt<'_>]) -> BTreeMap<(QueueId, i64), Account> {
-    let mut accounts = BTreeMap::<_, Account>::new();
-    for call in calls {
-        let Operation::Write(write) = call.operation else {
-            continue;
-        };
-        match (write.pushes(), write, call.answer) {
-            (Some((qid, items)), _, None | Some((_, Ok(_)))) => {
-                for item in items {
-                    let account = accounts.entry((qid, *item)).or_default();
-                    account.pushed += 1;
-                    account.confirmed += usize::from(call.answer.is_some());
-                }
+        f.write_str(&match *self {
+            Harm::Skipped { item, got: None } => {
+                format!("The answer is “empty”, but {item} was confirmed, and no pop has returned it.")
             }
-            (_, &Write::Pop { qid }, Some((_, Ok(Answer::Item(item))))) => {
-                accounts.entry((qid, item)).or_default().popped += 1;
+            Harm::Skipped { item, got: Some(got) } => {
+                format!("The answer is {got}, but {item} was confirmed earlier, and no pop has returned it.")
             }
-            _ => {}
-        }
-    }
-    accounts
-}
-
-fn have_different_answers(calls: &[Receipt<'_>]) -> bool {
-    let is_read = |call: &&Receipt<'_>| matches!(call.operation, Operation::Read(_));
-    let reads = calls.iter().rev().filter(is_read).take(READS_MAX);
-    let reads = Vec::from_iter(reads.filter_map(|call| Some((call, call.answer?))));
-    let is_written = |from: Instant, until: Instant| {
-        let mut writes = calls.iter().filter(|call| !is_read(call));
-        writes.any(|call| call.sent <= until && call.answer.is_none_or(|(ended, _)| ended >= from))
-    };
-    reads.iter().enumerate().any(|(position, (one, (ended, answer)))| {
-        reads[..position].iter().any(|(other, (also_ended, other_answer))| {
-            one.operation == other.operation
-                && answer != other_answer
-                && !is_written(one.sent.min(other.sent), *ended.max(also_ended))
+            Harm::Twice { item, pushed: 1 } => format!("{item} was pushed once, but pops have returned it twice."),
+            Harm::Twice { item, .. } => format!("Pops have returned {item} more often than it was pushed."),
+            Harm::WrongSize { size, nearest } if size < nearest => {
+                format!("The answer is size {size}, but the confirmed calls leave at least {nearest}.")
+            }
+            Harm::WrongSize { size, nearest } => {
+                format!("The answer is size {size}, but the calls leave at most {nearest}.")
+            }
+            Harm::Differ => "Two equal reads got different answers, although no write ran in between.".to_owned(),
+            Harm::Lost { item, leader } => {
+                format!("{item} was confirmed, but the queue of the leader, {leader}, lacks it.")
+            }
+            Harm::Surplus {
+                item,
+                pushed,
+                popped,
+                leader,
+            } => match (pushed, popped) {
+                (1, 0) => format!("{item} was pushed once, but the queue of {leader} has it more than once."),
+                (1, _) => format!("{item} was pushed once and popped, but the queue of {leader} still has it."),
+                _ => format!("The queue of {leader} has {item} more often than the pushes and pops allow."),
+            },
+            Harm::Unexplained => "No single queue could have given these answers.".to_owned(),
+            Harm::TwoLeaders { term, first, second } => format!("{first} and {second} have both won {term}."),
+            Harm::TwoCommits { index, first, second } if first == second => {
+                format!("{first} has committed two different entries at index {index}.")
+            }
+            Harm::TwoCommits { index, first, second } => {
+                format!("{first} and {second} have committed different entries at index {index}.")
+            }
         })
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Judges calls that follow each other, each with its answer if it has one, against queue 1.
-    fn harm(calls: &[(&str, Option<Answer>)], queue: Option<&[i64]>) -> Option<Harm> {
-        let operations = Vec::from_iter(calls.iter().map(|(line, _)| node::command_line::parse(line).unwrap()));
-        let receipts = (0..)
-            .zip(operations.iter().zip(calls))
-            .map(|(turn, (operation, (_, answer)))| Receipt {
-                operation,
-                sent: Instant(10 * turn),
-                answer: answer.map(|answer| (Instant(10 * turn + 5), Ok(answer))),
-            });
-        Harm::find(&Vec::from_iter(receipts), &|_| queue.map(<[i64]>::to_vec))
-    }
-
-    const PUSH: (&str, Option<Answer>) = ("push 1 7", Some(Answer::Pushed));
-    const POP: (&str, Option<Answer>) = ("pop 1", Some(Answer::Item(7)));
-
-    #[test]
-    fn only_a_confirmed_item_that_no_pop_can_have_taken_is_lost() {
-        assert_eq!(harm(&[PUSH], Some(&[])), Some(Harm::Lost(7)));
-        assert_eq!(harm(&[PUSH, PUSH], Some(&[7])), Some(Harm::Lost(7)));
-        assert_eq!(harm(&[PUSH], None), None);
-        assert_eq!(harm(&[("push 1 7", None)], Some(&[])), None);
-        assert_eq!(harm(&[PUSH, POP], Some(&[])), None);
-        assert_eq!(harm(&[PUSH, ("pop 1", None)], Some(&[])), None);
-    }
-
-    #[test]
-    fn an_item_comes_twice_in_the_queue_or_in_the_answers() {
-        let twice = Some(Harm::Twice { item: 7, pushed: 1 });
-        assert_eq!(harm(&[PUSH], Some(&[7, 7])), twice);
-        assert_eq!(harm(&[PUSH, POP], Some(&[7])), twice);
-        assert_eq!(harm(&[PUSH, POP, POP], None), twice);
-        assert_eq!(harm(&[PUSH, ("push 1 7", None)], Some(&[7, 7])), None);
-    }
-
-    #[test]
-    fn different_answers_are_harm_unless_a_write_can_explain_them() {
-        let size = |size| ("qsize 1", Some(Answer::Size(size)));
-        assert_eq!(harm(&[PUSH, size(1), size(0)], None), Some(Harm::Differ));
-        assert_eq!(harm(&[size(0), PUSH, size(1)], None), None);
-        assert_eq!(harm(&[("push 1 7", None), size(0), size(1)], None), None);
     }
 }

@@ -24,12 +24,12 @@ use node::protocol::{AdminRequest, Resume, ToNode};
 use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
-pub use self::dare::{DARES, DareView, dare_without};
+pub use self::dare::{DARES, DareView, Position as DarePosition, dare_without};
 pub use self::decision::*;
 pub use self::exhaustive::*;
 pub use self::future::*;
 pub use self::given_logs::*;
-pub use self::harm::{Harm, Receipt};
+pub use self::harm::{Check, Earlier, Evidence, Finding, Harm, Receipt, Witnesses, restates_rule, violation_text};
 pub use self::learn::*;
 pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};

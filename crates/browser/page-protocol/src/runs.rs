@@ -4,10 +4,10 @@ use std::fmt;
 
 use node::protocol::Arriving;
 use node::protocol::{LogPatch, MessageId, QueuesSummary, Status};
-use raft_core::{Instant, LogIndex, NodeId, Options, Rules, Term};
+use raft_core::{Instant, LogIndex, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
-use crate::{ConfirmableAction, RunId};
+use crate::{ConfirmableAction, Finding, Harm, RunId};
 use trace::ReportedViolation;
 
 /// The most entries of each log that are shown of a past instant. They are the last ones.
@@ -159,8 +159,8 @@ pub struct Verdict {
     pub lost_write: Option<String>,
     /// A sentence about the nodes whose lost data explains the violation.
     pub cause: Option<String>,
-    /// Two nodes that led the same term, at the violation or after it.
-    pub two_leaders: Option<(Term, NodeId, NodeId)>,
+    /// The first wrong step that each checker has found, and the first harm of each kind. The oldest comes first.
+    pub findings: Vec<(Instant, Finding)>,
     /// The number of client calls that were found linearizable.
     pub judged: u64,
     /// The time at which the last of them returned.
@@ -171,6 +171,16 @@ pub struct Verdict {
     pub committed: u64,
     /// How many seconds the checkers are behind the nodes; `None` if that is negligible.
     pub behind_seconds: Option<u64>,
+}
+
+impl Verdict {
+    /// Returns the harm among the findings.
+    pub fn harms(&self) -> impl Iterator<Item = (Instant, Harm)> {
+        self.findings.iter().filter_map(|(at, finding)| match finding {
+            Finding::Harm(harm) => Some((*at, *harm)),
+            Finding::WrongStep { .. } => None,
+        })
+    }
 }
 
 /// The rules of Raft in a run.

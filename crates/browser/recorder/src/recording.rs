@@ -33,7 +33,7 @@ pub(crate) use empty_starts::empty_start;
 pub use rollback::FileCommand;
 pub(crate) use run_limit::RUNS_MAX;
 pub(crate) use sides::{cuts_of_scenario, repetition};
-pub(crate) use stories::{StoryLimit, violation_of};
+pub(crate) use stories::{StoryLimit, closes, violation_of};
 pub(crate) use view::{LongWork, timing_of};
 
 use std::collections::{BTreeMap, VecDeque};

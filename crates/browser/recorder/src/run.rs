@@ -8,6 +8,7 @@ mod continuation;
 pub(crate) mod event_stream;
 mod events;
 mod external_event;
+pub(crate) mod findings;
 mod in_progress;
 mod journal;
 mod linked;
@@ -20,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use netem::LinkSettings;
-use page_protocol::{LIVE, RunId, Verdict};
+use page_protocol::{Evidence, LIVE, RunId, Verdict};
 use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId, Rule};
 use sim::checked_run::CheckedRun;
 use sim::{Scenario, World};
@@ -36,6 +37,7 @@ pub(crate) use self::in_progress::MadeRequest;
 pub(crate) use self::journal::Mark;
 pub(crate) use self::linked::{FirstLinked, Linked};
 use crate::task::Yielder;
+use findings::{Decision, Failures};
 use packed_log::PackedLog;
 use scenario_cuts::ScenarioCuts;
 use verdict::verdict_of;
@@ -89,8 +91,11 @@ pub(crate) struct Run {
     pub(crate) notes: BTreeMap<Instant, String>,
     /// The verdict of the simulated world in which a scenario ran. Such a run is not checked a second time.
     pub(crate) judged_elsewhere: Option<Verdict>,
-    /// The node on which that world has found a violation, if it was a single one.
-    pub(crate) violator: Option<NodeId>,
+    /// What that world has found, also in a branch of the scenario.
+    failed_elsewhere: Failures,
+    /// What tells whether the run has done harm, and the epoch that this is about.
+    evidence: Evidence,
+    epoch: Option<node::Epoch>,
     /// The scenario, if the run comes from a `.ftq` file of the simulator.
     pub(crate) scenario: Option<Scenario>,
     /// The links that this scenario has cut.
@@ -174,7 +179,9 @@ impl Run {
             requests: Vec::new(),
             notes: BTreeMap::new(),
             judged_elsewhere: None,
-            violator: None,
+            failed_elsewhere: Failures::default(),
+            evidence: Evidence::default(),
+            epoch: None,
             scenario: None,
             scenario_cuts: None,
             preventing: None,
@@ -212,11 +219,14 @@ impl Run {
                 &mut self.event_index,
                 self.branch.is_none() && self.judged_elsewhere.is_none(),
             );
+            let mut decisions = Vec::new();
             self.checked_run.start_known_members(&mut |event| {
                 if is_recorded {
                     event_index.add_event(&event);
                 }
+                decisions.extend(Decision::of(&event));
             });
+            self.collect_evidence(&mut decisions);
         }
     }
 
@@ -262,7 +272,11 @@ impl Run {
             },
         )
         .await;
-        run.violator = outcome.violation.as_ref().and_then(|violation| violation.node);
+        run.failed_elsewhere = Failures {
+            violation: outcome.violation.clone(),
+            wrong_step: outcome.wrong_step.clone(),
+            worse_vote: outcome.worse_vote.clone(),
+        };
         let tape = &run.checked_run.tape;
         let nodes = tape.members().filter_map(|id| tape.node(id));
         run.judged_elsewhere = Some(Verdict {
@@ -297,6 +311,7 @@ impl Run {
             .forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
         run.checked_run.inherit_losses(&parent.checked_run, at);
         run.checked_run.inherit_verdict(&parent.checked_run, at);
+        run.inherit_evidence(parent, at);
         let call_numbers = in_progress
             .as_ref()
             .map(|work| parent.numbers_of(&work.calls, at))
@@ -332,6 +347,7 @@ impl Run {
     /// Makes the timeline of this run continue from an instant of another run.
     pub(crate) fn continue_from(&mut self, before: &Run, at: Instant) {
         self.event_index = before.event_index.until(at);
+        self.inherit_evidence(before, at);
         let ablations = &before.checked_run.tape.ablations;
         self.checked_run.tape.ablations.inherit(ablations, at);
         self.event_index.limit(self.bytes_max);
@@ -355,16 +371,19 @@ impl Run {
 
     /// Replays up to `steps_max` steps that were added. Returns whether more remain.
     pub(crate) fn work(&mut self, steps_max: usize) -> bool {
-        let event_index = &mut self.event_index;
-        let is_judged_elsewhere = self.judged_elsewhere.is_some();
-        let mut record_event = |event| {
-            self.past.iter_mut().for_each(|past| past.note(&event));
-            // The world of a scenario reports its own events.
-            if !is_judged_elsewhere {
-                event_index.add_event(&event);
-            }
-        };
-        let more = (0..steps_max).all(|_| self.checked_run.replay_next(&mut record_event));
+        let (is_judged_elsewhere, mut decisions) = (self.judged_elsewhere.is_some(), Vec::new());
+        let more = (0..steps_max).all(|_| {
+            let has_stepped = self.checked_run.replay_next(&mut |event| {
+                self.past.iter_mut().for_each(|past| past.note(&event));
+                decisions.extend(Decision::of(&event));
+                // The world of a scenario reports its own events.
+                if !is_judged_elsewhere {
+                    self.event_index.add_event(&event);
+                }
+            });
+            self.collect_evidence(&mut decisions);
+            has_stepped
+        });
         if let Some((node, at)) = self.checked_run.take_found_gap() {
             self.record_gap(node, at, at);
         }
@@ -421,6 +440,7 @@ impl Run {
         let segments = branch.world.take_segments();
         let happened: Vec<RunEvent> = branch.world.take_events().collect();
         let (sent, history) = (branch.world.take_sent_writes(), branch.world.history().clone());
+        happened.iter().for_each(|event| self.evidence.note_call(event));
         self.record_all(segments);
         while self.work(1 << 16) {}
         happened.iter().for_each(|event| self.show_external(event));
@@ -439,6 +459,7 @@ impl Run {
             self.off_tape.push(at, ExternalEvent::OfCall(client, event));
         }
         let seen = self.checked_run.history_checker.history.take_events();
+        seen.iter().for_each(|event| self.evidence.note_call(event));
         self.record_external(seen);
     }
 

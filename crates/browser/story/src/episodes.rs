@@ -184,6 +184,17 @@ impl Story {
         next
     }
 
+    /// Adds what the checkers have found in the live run, as far as the story has come. Reports whether it has added a sentence.
+    pub fn tell_findings(&mut self, findings: &[(Instant, page_protocol::Finding)], now: Instant) -> bool {
+        let last = self.episodes.last().map(Episode::last_instant);
+        let until = if self.is_watching() || self.is_open() {
+            last
+        } else {
+            Some(now)
+        };
+        crate::harm::tell_new(&mut self.episodes, findings, until)
+    }
+
     /// Notes that a person has taken a rule away, so that this is not suggested again.
     pub fn note_dare(&mut self) {
         self.tried.note_dare();

@@ -17,6 +17,7 @@ pub mod cluster;
 pub mod diagnosis;
 mod episodes;
 pub mod flights;
+pub mod harm;
 pub mod journal;
 pub mod lanes;
 pub mod members;

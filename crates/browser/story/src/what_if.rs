@@ -1,19 +1,17 @@
 //! What could have gone otherwise in an episode, and how that ends: as data, and in words.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use ftqueue::Operation;
 use node::protocol::QueueSummary;
-use page_protocol::{Harm, Receipt};
+use page_protocol::{Harm, restates_rule};
 use raft_core::{Duration, Instant, NodeId, Rule, Rules, Standing, Term};
 use serde::{Deserialize, Serialize};
-use trace::{ClientEvent, Guarantee};
+use trace::Guarantee;
 
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{is_reached, queue_source, reaches_majority, rival_leader, takes_part, works};
 use crate::episodes::{NAMED_MAX, call_name, listed, named};
-use crate::journal::{Journal, Record};
 
 /// A kind of [`Change`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -137,11 +135,11 @@ impl Change {
     }
 }
 
-/// Returns the sentence with which a rule prevents the harm of a dare.
+/// Returns what the rule of a dare demands. It is about Raft in general, because any moves can lead there.
 fn refusal_of(rule: Rule) -> &'static str {
     match rule {
-        Rule::FullMajority => "The rule says no: these nodes are not more than half of all.",
-        Rule::DeduplicateInMachine => "The rule says no: this push has already counted, so it changes nothing.",
+        Rule::FullMajority => "The rule says no: only more than half of all nodes can decide.",
+        Rule::DeduplicateInMachine => "The rule says no: a write that has already counted changes nothing.",
         Rule::CompareLogsBeforeVoting => "The rule says no: a candidate with an older log gets no vote.",
         Rule::WaitForFsync => "The rule says no: a copy that is not on disk does not count.",
         Rule::CommitOwnTermOnly => "The rule says no: copies of an entry from an earlier term commit nothing.",
@@ -160,7 +158,7 @@ pub struct Outcome {
     pub queues: Option<Vec<QueueSummary>>,
     /// The first guarantee that was violated.
     pub violation: Option<Guarantee>,
-    /// How the queues of the leader contradict the answers to the clients.
+    /// The most telling harm that its end shows.
     pub harm: Option<Harm>,
     /// A call without an answer.
     pub waiting: Option<Operation>,
@@ -185,43 +183,6 @@ impl Outcome {
             waiting,
             is_judged: is_judged && cluster.rules == Rules::default(),
         }
-    }
-
-    /// Looks for harm among the calls of a journal. Only a run with a violation or without a rule can have any.
-    pub fn find_harm(&mut self, cluster: &Cluster, journal: &Journal) {
-        if self.violation.is_none() && cluster.rules == Rules::default() {
-            return;
-        }
-        let (mut calls, mut open) = (Vec::<Receipt<'_>>::new(), BTreeMap::new());
-        for (at, record) in journal.entries() {
-            match record {
-                // A load may have taken any item.
-                Record::Load(..) => return,
-                Record::Begun(_, client, operation) => {
-                    open.insert(client, calls.len());
-                    calls.push(Receipt {
-                        operation,
-                        sent: *at,
-                        answer: None,
-                    });
-                }
-                Record::Client(client, ClientEvent::Returned(result)) => {
-                    if let Some(position) = open.remove(client) {
-                        calls[position].answer = Some((*at, *result));
-                    }
-                }
-                _ => {}
-            }
-        }
-        let is_informed = |leader: &&Node| {
-            let last = leader.entry(leader.last_committed());
-            leader.last_committed() == leader.last_index() || last.is_some_and(|entry| entry.term == leader.term())
-        };
-        let leader = cluster.leader().filter(is_informed);
-        self.harm = Harm::find(&calls, &|qid| {
-            let queue = leader?.queues.queues.iter().find(|queue| queue.qid == qid)?;
-            (queue.items.len() as u64 == queue.size).then(|| queue.items.clone())
-        });
     }
 
     /// Counts the items in all queues.
@@ -249,14 +210,13 @@ impl Ending {
         {
             return vec![
                 "With the rule, the same moves do no harm.".to_owned(),
-                match harm {
-                    Harm::Lost(item) => format!("Without it, {item} was confirmed and is gone."),
-                    Harm::Twice { item, .. } => format!("Without it, {item} comes twice."),
-                    Harm::Differ => "Without it, two nodes give different answers.".to_owned(),
-                },
+                format!("Without it: {harm}"),
             ];
         }
         let verdict = match (real.violation, other.violation) {
+            (was, Some(now)) if was != Some(now) && restates_rule(now) => {
+                Some(format!("A wrong step violates “{}”.", now.name()))
+            }
             (was, Some(now)) if was != Some(now) => Some(format!("The run violates the guarantee “{}”.", now.name())),
             (Some(was), None) if other.is_judged => Some(format!("The guarantee “{}” holds.", was.name())),
             _ => None,
@@ -287,15 +247,10 @@ impl Ending {
                 _ => format!("The number of items is {now} instead of {was}."),
             },
         );
-        let lost = match (real.harm, other.harm, other.leader) {
-            (None | Some(Harm::Twice { .. }), Some(Harm::Lost(item)), Some((leader, _))) => Some(format!(
-                "The push of {item} was confirmed, but {leader} leads without it."
-            )),
-            _ => None,
-        };
+        let harm = (other.harm.filter(|_| other.harm != real.harm)).map(|harm| harm.to_string());
         let rivals = other.leader.zip(other.rival).filter(|_| real.rival.is_none());
         let rivals = rivals.map(|((one, _), two)| format!("{one} and {two} both lead, and both can commit."));
-        [lost, rivals, verdict, leader, items].into_iter().flatten().collect()
+        [harm, rivals, verdict, leader, items].into_iter().flatten().collect()
     }
 
     /// Returns a sentence about what is true in both, if anything is.

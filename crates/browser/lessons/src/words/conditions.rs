@@ -35,7 +35,7 @@ pub(super) const CONDITIONS: &[Form] = &[
     ("an answered push is lost", |m, _| {
         truth(has_lost(m, |write| write.pushes().is_some())?)
     }),
-    ("the client is harmed", |m, _| truth(m.harm().is_some())),
+    ("the client is harmed", |m, _| truth(m.harms_client())),
     ("COUNT KIND STATE", |m, v| {
         truth(v[0].admits_nodes(m, &common(&v[1], &v[2])))
     }),

@@ -11,6 +11,7 @@ use super::address::Topic;
 use super::effect::LaterEffect;
 use super::player::PlayerCommand;
 use crate::state::learn::task_features::TaskFeatures;
+use crate::state::stage::queue_items::shown_queue;
 
 /// The state of *Learn*.
 #[derive(Default)]
@@ -120,6 +121,15 @@ impl Model {
     pub fn dare_at_stop(&self) -> Option<DareView> {
         let dare = self.shown_lesson()?.dare()?;
         (self.shown_at() >= dare.stands_at && self.shows_other_end()).then(|| dare.clone())
+    }
+
+    /// Returns the confirmed items that the shown queue of a dare lacks, so that none leaves it in silence.
+    pub fn missing_items(&self) -> Vec<i64> {
+        if !self.shows_run_of(|view| view.dare().is_some()) {
+            return Vec::new();
+        }
+        let queue = shown_queue(self.shown(), self.your_queue(), super::load::LABEL);
+        story::harm::missing_items(self.shown_journal(), self.shown_at(), queue)
     }
 
     /// Reports whether the story tells a step of a lesson, so that the step's text waits.

@@ -158,6 +158,7 @@ impl Model {
         if !has_gesture && self.narration.live.tell(now) {
             self.story_changed();
         }
+        self.tell_findings();
         self.send_journal();
         if has_gesture {
             return;
@@ -177,6 +178,15 @@ impl Model {
             self.set_alarm(Alarm::Story, LOOK_MS);
         }
         self.follow_story();
+    }
+
+    /// Adds the wrong steps and the harm of the live run to its story, while the verdict is about that run.
+    pub(super) fn tell_findings(&mut self) {
+        let (findings, story) = (&self.panel.verdict.findings, &mut self.narration.live.teller.story);
+        let is_live = self.panel.shown().is_some_and(|run| run.id == page_protocol::LIVE);
+        if is_live && story.tell_findings(findings, self.now) {
+            self.story_changed();
+        }
     }
 
     pub(super) fn story_changed(&mut self) {

@@ -19,6 +19,7 @@ impl Model {
                 Some(message) => self.handle_recorder_message(message),
             }
         }
+        self.tell_findings();
         self.play_awaited_run();
         self.follow_shown_rules();
         // The recorder reports that time passes, and a calm ring does not show that.

@@ -115,7 +115,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         ),
         // The state of the cluster can have any cause.
         C::NoLeaderYet | C::VotesTooLate { .. } => state(String::new(), &[""]),
-        C::Violated { .. } => state("Why this verdict?".to_owned(), &[""]),
+        C::Violated { .. } | C::Found(_) => state("Why this verdict?".to_owned(), &[""]),
 
         C::TimesOut { node, term: None, .. } => event(about(node), &[&format!("{node} asked for pre-votes.")]),
         C::TimesOut {

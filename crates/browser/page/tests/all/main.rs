@@ -7,6 +7,7 @@ mod citations;
 mod claims;
 mod colours;
 mod dares;
+mod harms;
 mod monkey;
 mod released;
 mod sharing;

@@ -67,8 +67,8 @@ fn the_link_of_a_dare_plays_both_runs_up_to_the_step_that_the_rule_refuses() {
     assert_eq!(change, Change::With(Rule::FullMajority));
     let ([without, with], stop) = (steps(&pair, change), pair.stop.unwrap());
     assert!(with[stop].starts_with("The rule says no"), "{with:#?}");
-    assert!(stop > 0 && without[stop].contains('7'), "{without:#?}");
-    assert_eq!(pair.ending.real.harm, Some(Harm::Lost(7)));
+    assert!(stop > 0 && without[stop].contains("no majority has"), "{without:#?}");
+    assert!(matches!(pair.ending.real.harm, Some(Harm::Lost { item: 7, .. })));
     assert_eq!(pair.ending.other.harm, None);
 }
 
@@ -79,5 +79,8 @@ fn a_dare_that_was_won_counts_as_won() {
     let bookmark = progress::restored(stored).expect("the bookmark is read");
     let tab = told_lessons::open_at("413-half-is-enough", bookmark);
     assert_eq!(progress::text(&tab.lesson.about, &tab.lesson.bookmark), "★ solved in 3");
-    assert_eq!(tab.lesson.dare().unwrap().harm, Some(Harm::Lost(7)));
+    assert!(matches!(
+        tab.lesson.dare().unwrap().harm,
+        Some(Harm::Lost { item: 7, .. })
+    ));
 }

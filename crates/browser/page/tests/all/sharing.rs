@@ -150,7 +150,7 @@ fn assert_agrees_with_screen(outcome: &story::what_if::Outcome, cluster: &story:
     }
     let shown = page::state::stage::queue_items::queues(cluster);
     assert!(outcome.queues.iter().flatten().all(|queue| shown.contains(queue)));
-    if let Some(page_protocol::Harm::Lost(_)) = outcome.harm {
+    if let Some(page_protocol::Harm::Lost { .. }) = outcome.harm {
         assert_eq!(cluster.leader().unwrap().queues.queues, shown);
     }
 }
@@ -546,7 +546,7 @@ fn a_what_if_without_the_majority_rule_runs_until_the_confirmed_push_is_lost() {
     assert_eq!(
         pair.ending.differences()[..2],
         [
-            format!("The push of 7 was confirmed, but {leader} leads without it."),
+            format!("7 was confirmed, but the queue of the leader, {leader}, lacks it."),
             format!("{leader} and Node 1 both lead, and both can commit.")
         ]
     );

@@ -82,5 +82,5 @@ fn a_real_bug_has_its_source_and_loses_its_rule_only_in_the_later_step() {
     learner.reads("answered that it has 1");
     assert_ne!(learner.panel.ablation.rules, Rules::default());
     let verdict = learner.verdict();
-    assert!(verdict.starts_with("✗ Linearizable violated"), "{verdict}");
+    assert!(verdict.starts_with("✗ A read gets a wrong answer"), "{verdict}");
 }

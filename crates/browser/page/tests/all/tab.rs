@@ -16,7 +16,7 @@ const TENTH_US: u64 = 100_000;
 
 /// The state of a page.
 pub(crate) struct Tab {
-    recorder: Recorder,
+    pub(crate) recorder: Recorder,
     pub(crate) panel: Panel,
     pub(crate) lesson: LessonView,
     /// The nodes of a past instant, or `None` while the page shows the live cluster.

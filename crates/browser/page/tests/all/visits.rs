@@ -38,7 +38,11 @@ fn a_lost_push_from_before_a_reload_is_named() {
 #[test]
 fn a_run_without_a_rule_says_how_it_was_found_and_what_it_violates() {
     for (rule, kind, guarantee) in [
-        (Rule::PersistVote, "This is the shortest run.", "Recovered Whole"),
+        (
+            Rule::PersistVote,
+            "This is the shortest run.",
+            "wrong step: Recovered Whole",
+        ),
         (Rule::KeepLastVoter, "This is a reduced run.", "Elects in Time"),
     ] {
         let run = recorder::broken_run(rule, |_| true).unwrap();

@@ -1,7 +1,7 @@
 //! Takes a learner's turns in a dare, and shows where each leads. [`Attempt`] decides where time stops.
 
 use lessons::{Attempt, Turn};
-use page_protocol::{CueKind, Score};
+use page_protocol::{CueKind, Harm, Score};
 use raft_core::Instant;
 use trace::UserAction;
 
@@ -53,14 +53,17 @@ impl Learning {
         let Some((score, dare)) = judge.view.score.as_mut().zip(judge.view.dare.as_ref()) else {
             return;
         };
-        let refusal = if judge.solved_at.is_some() {
+        let turn = Turn::Move(actions);
+        let refusal = if dare.harm.and_then(Harm::leader).is_some() && turn.pop().is_some() {
+            return self.take_turn(recording, turn);
+        } else if judge.solved_at.is_some() {
             "The harm is done. Undo a move, or start again."
         } else if !is_allowed {
             "This challenge does not allow that action."
         } else if score.actions >= dare.moves_max {
             "You have used all moves. Undo some, or start again."
         } else {
-            return self.take_turn(recording, Turn::Move(actions));
+            return self.take_turn(recording, turn);
         };
         score.refusal = Some(refusal.to_owned());
         recording.look(Some(dare.stands_at));
@@ -113,7 +116,8 @@ impl Learning {
         let (began, is_solution) = (attempt.stands_at(), open.turns.is_solution);
         let taken = open.turns.all.len();
         open.turns.all.retain(|turn| attempt.take(turn.clone()));
-        if open.turns.all.len() < taken {
+        let is_refused = open.turns.all.len() < taken;
+        if is_refused {
             // A click that has changed nothing needs no undo.
             open.earlier_turns.pop();
         }
@@ -123,7 +127,7 @@ impl Learning {
         judge.view.score = Some(Score {
             actions,
             par: open.par,
-            refusal: None,
+            refusal: (is_refused && is_won).then(|| "Here a pop would prove nothing.".to_owned()),
             allowed: allowed.copied().collect(),
             can_undo: !open.turns.all.is_empty() || !open.earlier_turns.is_empty(),
         });
@@ -133,14 +137,14 @@ impl Learning {
             .iter_mut()
             .for_each(|dare| dare.is_solution = is_solution);
         (open.judge, open.unseen_goal) = (Some(judge), is_won.then_some(end));
-        let all = [&open.script[..], &moves].concat();
+        let all = [&open.script[..], &moves, attempt.proof()].concat();
         let is_best = is_won && !is_solution && open.bookmark.best.as_ref().is_none_or(|(best, _)| actions < *best);
         if is_won && !is_solution {
             open.finish_step(0);
         }
         let from = match playing {
             Playing::Nothing => None,
-            Playing::After(stop) => Some(moves.iter().map(|(at, _)| *at).find(|at| *at > stop).unwrap_or(stop)),
+            Playing::After(stop) => Some(all.iter().map(|(at, _)| *at).find(|at| *at > stop).unwrap_or(stop)),
             Playing::All => moves.first().map(|(at, _)| *at),
         };
         if !is_solution {

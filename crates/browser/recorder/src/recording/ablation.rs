@@ -79,10 +79,7 @@ impl Run {
 
     /// Returns the first violation.
     pub(crate) fn first_violation(&self) -> Option<ReportedViolation> {
-        match &self.judged_elsewhere {
-            Some(judged) => judged.violation.clone(),
-            None => self.checked_run.report().violations.first().map(Violation::reported),
-        }
+        self.failures().violation.as_ref().map(Violation::reported)
     }
 
     /// Returns the instant of the first violation, if a rule was off or a node was altered before it.

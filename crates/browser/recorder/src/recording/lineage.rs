@@ -124,6 +124,28 @@ impl Recording {
             .find_map(|(run, at)| run.checked_run.tape.disk(id, at))
     }
 
+    /// Returns the nodes of the shown run at an instant, and whether each runs. One that is down has the state in which it would start.
+    pub fn true_nodes(&self, at: Instant) -> Vec<(node::Node, bool)> {
+        let run = self.run_at(self.run_shown(), at);
+        let nodes = run.checked_run.tape.cluster_at(at).nodes.into_iter();
+        let down = |id| Some((self.disk_at(run, id, at)?.starts_as, false));
+        nodes
+            .filter_map(|(id, node)| node.map(|node| (node, true)).or_else(|| down(id)))
+            .collect()
+    }
+
+    /// Passes the events of the shown run up to an instant to `handle`.
+    pub fn each_event(&self, until: Instant, handle: &mut dyn FnMut(&trace::RunEvent)) {
+        let sections = self.lineage(self.run_shown(), until);
+        let mut sections = Vec::from_iter(sections.map(|(run, until)| run.section(run.left(), until)));
+        sections.reverse();
+        let (events, yielder) = (EventStream::of(sections), crate::task::Yielder::default());
+        let _ = crate::task::run_to_completion(events.replay(&yielder, |event| {
+            handle(event);
+            Ok(())
+        }));
+    }
+
     /// Returns a hash of all nodes at an instant of a run.
     pub(crate) fn hash_at(&self, run: &Run, at: Instant) -> u64 {
         self.run_at(run, at).checked_run.tape.cluster_at(at).hash()

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
 use node::codec;
-use page_protocol::{FromRecorder, LIVE, RunId};
+use page_protocol::{Check, Finding, FromRecorder, Harm, LIVE, RunId};
 use raft_core::{Duration, Instant};
 use story::journal::{Author, ToldAct, just_before};
 use story::{Claim, Recall, Teller, ToldRun};
@@ -49,6 +49,7 @@ struct Subject {
     shared_until: Option<Instant>,
     until: Instant,
     is_violated: bool,
+    findings: usize,
     limit: Option<StoryLimit>,
 }
 
@@ -108,7 +109,9 @@ impl Recording {
         // The link to a dare goes on to the harm, as its sender has seen it.
         let is_dare = run.linked.is_some() && run.has_acts_of(Author::Lesson) && run.has_acts_of(Author::Person);
         let violation = run.first_violation().map(|violation| violation.at);
-        let violation = violation.filter(|at| is_last(at) && !is_dare);
+        let harms = run.harms();
+        // After a wrong step, the story goes on to the harm.
+        let violation = violation.filter(|at| is_last(at) && !is_dare && harms.iter().all(|(harmed, _)| harmed <= at));
         let is_live = |run: &Run| (self.lineage(self.live(), Instant::NEVER)).any(|(live, _)| live.id == run.id);
         let is_shared = self.lineage(run, run.end()).any(|(run, _)| is_live(run));
         let limit = self.stories.limit.filter(|limit| limit.run == run.id);
@@ -118,6 +121,7 @@ impl Recording {
             shared_until: is_shared.then(|| self.fork_point(run, run.end())),
             until: limit.map_or(violation.unwrap_or(run.end()), |limit| limit.drawn_until.min(run.end())),
             is_violated: violation.is_some(),
+            findings: run.findings().len(),
             limit,
         }
     }
@@ -332,6 +336,15 @@ impl Recording {
                 .teller
                 .finish(until, violation_of(run).filter(|_| subject.is_violated)),
         };
+        // A finding in the episode of a question could answer it.
+        let asked = (subject.limit.filter(|limit| limit.is_asked)).and_then(|_| Some(episodes.last()?.began));
+        let first = (subject.shared_until).unwrap_or(run.linked.as_ref().map_or(Instant(0), |linked| linked.from));
+        let mut findings = run.findings();
+        findings.retain(|(at, finding)| {
+            let is_closing = subject.is_violated && *at == until && closes(finding);
+            (first..=until).contains(at) && asked.is_none_or(|began| *at < began) && !is_closing
+        });
+        story::harm::tell(&mut episodes, findings);
         story::keep_last_episodes(&mut episodes, EPISODES_MAX);
         let leaves_link = run.linked.as_ref().map_or_else(
             || self.lineage(run, until).any(|(part, _)| part.linked.is_some()),
@@ -350,18 +363,28 @@ impl Recording {
     }
 }
 
+/// Reports whether a finding at the first violation only repeats the claim about that.
+pub(crate) fn closes(finding: &Finding) -> bool {
+    matches!(
+        finding,
+        Finding::WrongStep {
+            check: Check::Guarantee(..),
+            ..
+        } | Finding::Harm(Harm::TwoLeaders { .. })
+    )
+}
+
 /// Returns the claim about the first violation of a run.
 pub(crate) fn violation_of(run: &Run) -> Option<Claim> {
-    let violation = run.first_violation()?;
+    let violation = run.failures().violation?;
     let guarantee = violation.guarantee;
-    let leaders = (run.event_index.two_leaders(violation.at)).filter(|_| guarantee == Guarantee::ElectionSafety);
-    let violator = || {
-        run.violator
-            .or_else(|| run.checked_run.report().violations.first()?.node)
-    };
+    let leaders = run.harms().into_iter().find_map(|(_, harm)| match harm {
+        Harm::TwoLeaders { first, second, .. } if guarantee == Guarantee::ElectionSafety => Some((first, second)),
+        _ => None,
+    });
     Some(Claim::Violated {
         guarantee,
-        node: leaders.map(|(.., second)| second).or_else(violator),
-        rival: leaders.map(|(_, first, _)| first),
+        node: leaders.map(|(_, second)| second).or(violation.node),
+        rival: leaders.map(|(first, _)| first),
     })
 }

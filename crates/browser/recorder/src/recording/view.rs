@@ -17,6 +17,7 @@ use trace::tape::ClusterAt;
 use super::Recording;
 use super::shown_nodes;
 use crate::run::Run;
+use crate::run::findings::Failures;
 use crate::run::verdict::violating_steps;
 
 /// The most client calls that the console lists of a branch or an opened run.
@@ -173,12 +174,18 @@ impl Recording {
         const BEHIND_US: u64 = 1_500_000;
         let run = self.run_shown();
         if let Some(judged) = &run.judged_elsewhere {
-            return judged.clone();
+            return Verdict {
+                findings: run.findings(),
+                ..judged.clone()
+            };
         }
         let judgement = run.checked_run.report();
-        let violation = judgement.violations.first().filter(|first| !run.hides(first.at));
-        let wrong_step = judgement.wrong_step.filter(|step| !run.hides(step.at));
-        let worse_vote = judgement.worse_vote.filter(|vote| !run.hides(vote.at));
+        let Failures {
+            violation,
+            wrong_step,
+            worse_vote,
+        } = run.shown_failures();
+        let violation = violation.as_ref();
         // Before the live run starts and commits an entry, there is nothing to check.
         let is_behind = run.id == LIVE && run.checked_run.has_started() && judgement.committed.0 > 0;
         let behind_us = self.now.since(run.checked_run.tape.reached()).0;
@@ -190,7 +197,7 @@ impl Recording {
             wrong_step: wrong_step.map(|step| (step.at, step.to_string())),
             lost_write: judgement.lost_write,
             cause: judgement.cause,
-            two_leaders: violation.and_then(|violation| run.event_index.two_leaders(violation.at)),
+            findings: run.findings(),
             judged: judgement.judged,
             upto: judgement.judged_upto,
             calls_unjudged: judgement.calls_unjudged,

@@ -8,12 +8,12 @@ mod same_moves;
 
 use node::protocol::MessageSummary;
 use raft_core::{Duration, Instant, NodeId};
-use story::journal::{Author, just_before};
+use story::journal::just_before;
 use story::requests::{Offer, Pair, Passage, Still};
 use story::what_if::{Change, Ending, Hindrance, Kind, Outcome};
 use story::{Claim, Sentence};
 
-use crate::recording::{Recording, violation_of};
+use crate::recording::{Recording, closes, violation_of};
 use crate::run::Run;
 
 /// A what-if runs in rounds of so many of the longest election timeouts, until its story has ended.
@@ -244,9 +244,19 @@ impl<'a> WhatIfs<'a> {
             term: self.recording.still(branch, at).cluster().term(),
             claim,
         });
-        let mut sentences = Vec::from_iter(shared.chain(own).chain(violation));
+        let end = settled.max(violated.unwrap_or_default()).min(branch.end());
+        let mut findings = branch.findings();
+        findings.retain(|(at, finding)| {
+            (self.fork(branch)..=end).contains(at) && !(Some(*at) == violated && closes(finding))
+        });
+        let findings = findings.into_iter().map(|(at, finding)| Sentence {
+            at,
+            term: self.recording.still(branch, at).cluster().term(),
+            claim: Claim::Found(finding),
+        });
+        let mut sentences = Vec::from_iter(shared.chain(own).chain(violation).chain(findings));
         sentences.sort_by_key(|told| told.at);
-        (sentences, settled.max(violated.unwrap_or_default()).min(branch.end()))
+        (sentences, end)
     }
 
     /// Returns the passage as it goes on without further actions. A what-if can take longer, and both sides get the same time.
@@ -269,22 +279,11 @@ impl<'a> WhatIfs<'a> {
         let open = self.recording.run_at(run, at).in_progress(at).calls;
         let is_judged = run.unjudged_since().is_none_or(|since| since > at);
         let cluster = self.recording.still(run, at).cluster();
-        let mut outcome = Outcome::of(
-            &cluster,
-            violation,
-            is_judged,
-            open.into_iter().next().map(|call| call.operation),
-        );
-        let journal = self.recording.journal(run, None, at);
-        // A simulated run from empty disks has all its calls in the journal. Another one may have items from before the passage.
-        let is_whole = self.run.has_acts_of(Author::Lesson);
-        let from = if is_whole {
-            Instant(0)
-        } else {
-            just_before(self.passage.from)
-        };
-        outcome.find_harm(&cluster, &journal.between(from, at));
-        outcome
+        let waiting = open.into_iter().next().map(|call| call.operation);
+        Outcome {
+            harm: self.recording.run_at(run, at).harm_at(at),
+            ..Outcome::of(&cluster, violation, is_judged, waiting)
+        }
     }
 }
 

@@ -237,6 +237,7 @@ impl<'a> Chain<'a> {
     /// Explains the verdict on the whole run.
     fn verdict(&mut self, at: Instant) {
         let verdict = self.recording.verdict();
+        let harms = Vec::from_iter(verdict.harms());
         let Some((violated, text)) = verdict.violation.map(|first| (first.at, first.to_string())) else {
             match verdict.unjudged {
                 Some(why) => self.add(at, Claim::Checkers(why)),
@@ -259,7 +260,11 @@ impl<'a> Chain<'a> {
             .wrong_step
             .into_iter()
             .for_each(|(at, text)| self.add(at, Claim::Checkers(text)));
-        if let Some((term, first, second)) = verdict.two_leaders {
+        for (at, harm) in harms {
+            let page_protocol::Harm::TwoLeaders { term, first, second } = harm else {
+                self.add(at, Claim::Checkers(harm.to_string()));
+                continue;
+            };
             for (node, reign) in self.index(violated).reigns(Instant(0)) {
                 if reign.term == term && [first, second].contains(&node) {
                     self.victory(node, term, reign.from);

@@ -337,7 +337,7 @@ fn the_verdict_names_two_leaders_of_one_term() {
     let learner = Learner::open(file("forgotten-vote"), Bookmark::default());
     let panel = learner.page.panel_text();
     assert!(
-        panel.contains("two_leaders: Some((Term(2), NodeId(1), NodeId(3)))"),
+        panel.contains("TwoLeaders { term: Term(2), first: NodeId(1), second: NodeId(3) }"),
         "{panel}"
     );
 }

@@ -287,6 +287,8 @@ pub enum Claim {
         node: Option<NodeId>,
         rival: Option<NodeId>,
     },
+    /// The checkers have found a wrong step or harm.
+    Found(page_protocol::Finding),
     /// No client has taken the operation, because the earlier call `first` of the same side has no result.
     InLine { operation: Operation, first: Operation },
     /// The node was said to lag or to rejoin. Now it follows the leader, and has its committed entries.
@@ -308,6 +310,7 @@ impl Claim {
                     | Claim::Loses { .. }
                     | Claim::Protects { .. }
                     | Claim::Declines { .. }
+                    | Claim::Found(_)
                     | Claim::Answered { .. }
                     | Claim::Abandoned { .. }
             )
@@ -379,6 +382,7 @@ impl Claim {
             | C::Level { node, .. }
             | C::Lags { node, .. } => Some(*node),
             C::Violated { node, .. } => *node,
+            C::Found(finding) => finding.actor(),
             C::Links { .. }
             | C::Committed { .. }
             | C::Done { .. }

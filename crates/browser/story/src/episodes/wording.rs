@@ -390,16 +390,8 @@ fn text(claim: &Claim) -> String {
         }
         C::Level { node, leader } => format!("{node} has caught up with {leader}."),
         C::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
-        C::Violated { guarantee, node, rival } => {
-            let guarantee = guarantee.name();
-            match (node, rival) {
-                (Some(node), Some(rival)) => {
-                    format!("{node} wins a term that {rival} has won. That violates “{guarantee}”.")
-                }
-                (Some(node), None) => format!("On {node}, the run violates the guarantee “{guarantee}”."),
-                (None, _) => format!("The run violates the guarantee “{guarantee}”."),
-            }
-        }
+        C::Violated { guarantee, node, rival } => page_protocol::violation_text(*guarantee, *node, *rival),
+        C::Found(finding) => finding.to_string(),
     }
 }
 

@@ -1,9 +1,8 @@
 //! Answers questions about the leaders of a whole run, whichever part of it is in view.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
-use raft_core::{Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{Instant, LogIndex, NodeId, Role};
 
 use super::{EventIndex, Mark, MarkKind, Span};
 
@@ -44,17 +43,6 @@ impl EventIndex {
             from: from.unwrap_or(self.first()),
             until,
             is_whole: from.is_some() || self.kept_from == Instant(0),
-        })
-    }
-
-    /// Returns the first term that two nodes led, with these nodes, if the second one was elected at `since` or later.
-    pub fn two_leaders(&self, since: Instant) -> Option<(Term, NodeId, NodeId)> {
-        let mut reigns: Vec<(NodeId, Span)> = self.reigns(Instant(0)).collect();
-        reigns.sort_by_key(|(_, reign)| reign.from);
-        let mut winners = BTreeMap::new();
-        reigns.into_iter().find_map(|(node, reign)| {
-            let first = *winners.entry(reign.term).or_insert(node);
-            (first != node && reign.from >= since).then_some((reign.term, first, node))
         })
     }
 

@@ -172,7 +172,11 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
         .enumerate()
         .collect();
     let rank = |position: &usize| match frames[*position].0 {
-        Claim::Violated { .. } | Claim::Lost { .. } | Claim::Overwrites { .. } | Claim::Drops { .. } => 0,
+        Claim::Violated { .. }
+        | Claim::Found(_)
+        | Claim::Lost { .. }
+        | Claim::Overwrites { .. }
+        | Claim::Drops { .. } => 0,
         Claim::Wins { .. } | Claim::CaughtUp { .. } | Claim::Done { .. } => 1,
         Claim::Links { .. } | Claim::Split { .. } | Claim::TimesOut { .. } => 3,
         // These would say nothing about the logs.

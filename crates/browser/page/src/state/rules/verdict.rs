@@ -1,16 +1,57 @@
 //! Describes the verdict of the checkers in the badges of the top line.
 
-use page_protocol::Verdict;
+use page_protocol::{Harm, Verdict, restates_rule};
 use raft_core::Instant;
+use trace::Guarantee;
+
+/// What the first badge claims about the whole run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum VerdictClaim {
+    /// The run has this harm at this instant.
+    Harm(Instant, Harm),
+    /// A leader and the majority that follows it lack an answered write, which the checkers describe.
+    LostWrite(Instant, String),
+    /// A step at this instant fails a check that only restates a rule: that of a guarantee, or else the rule itself.
+    WrongStep(Instant, Option<Guarantee>),
+    /// Another guarantee is violated at this instant, or lost data explains the violation.
+    Violated(Instant, Guarantee),
+    /// The run cannot be checked, for this reason.
+    NotJudged(String),
+    /// No check has failed.
+    Holds,
+}
+
+impl VerdictClaim {
+    /// Returns the claim that tells a person most. Harm says more than the first check that failed on the way to it.
+    pub fn of(verdict: &Verdict) -> VerdictClaim {
+        let harm = verdict.harms().min_by_key(|(_, harm)| harm.is_conflict());
+        let lost = (verdict.lost_write.clone()).filter(|_| verdict.cause.is_some() || harm.is_none());
+        match (&verdict.violation, lost, harm) {
+            (Some(first), Some(write), _) => VerdictClaim::LostWrite(first.at, write),
+            (.., Some((at, harm))) => VerdictClaim::Harm(at, harm),
+            (Some(first), ..) if restates_rule(first.guarantee) && verdict.cause.is_none() => {
+                VerdictClaim::WrongStep(first.at, Some(first.guarantee))
+            }
+            (Some(first), ..) => VerdictClaim::Violated(first.at, first.guarantee),
+            (None, ..) => match (&verdict.unjudged, &verdict.wrong_step) {
+                (Some(why), _) => VerdictClaim::NotJudged(why.clone()),
+                (None, Some((at, _))) => VerdictClaim::WrongStep(*at, None),
+                (None, None) => VerdictClaim::Holds,
+            },
+        }
+    }
+}
 
 /// A badge: a short text, and details in its tooltip.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum VerdictBadge {
-    /// A guarantee was violated.
+    /// The run has done harm, or has violated a guarantee.
     Broken {
-        /// The instant of the violation.
+        /// The instant of the harm, or else of the violation.
         at: Instant,
-        /// The write that is lost, or else the two leaders of one term, or else the guarantee.
+        /// The text for narrow windows.
+        kind: &'static str,
+        /// The harm, or else the guarantee.
         what: String,
         /// The lost data that explains it, or else the instant.
         why: String,
@@ -35,55 +76,68 @@ pub enum VerdictBadge {
 
 /// Returns the badges for a verdict.
 pub fn pills(verdict: &Verdict) -> Vec<VerdictBadge> {
-    let mut pills = Vec::new();
-    if let Some(violation) = &verdict.violation {
-        let (at, guarantee) = (violation.at, violation.guarantee.name());
-        // The harm says more than the name of the first guarantee that failed on the way to it.
-        let two_leaders = (verdict.two_leaders).map(|(term, one, other)| format!("{one} and {other} both won {term}"));
-        pills.push(VerdictBadge::Broken {
+    let first = verdict.violation.as_ref();
+    let broken = |at, kind, what, why, title: Option<String>| {
+        vec![VerdictBadge::Broken {
             at,
-            why: verdict
-                .cause
-                .clone()
-                .unwrap_or_else(|| match verdict.lost_write.as_ref().or(two_leaders.as_ref()) {
-                    // The harm may have come much later.
-                    Some(_) => format!("first violation at {at}"),
-                    None => format!("at {at}"),
-                }),
-            what: (verdict.lost_write.clone().or(two_leaders)).unwrap_or_else(|| format!("{guarantee} violated")),
-            title: violation.to_string(),
-        });
-        // Nothing that is checked later can change this verdict.
-        return pills;
-    }
-    if let Some(why) = &verdict.unjudged {
-        pills.push(not_judged("not judged", why));
-    } else {
-        let title = format!(
-            "The nodes kept all guarantees of Raft in every step, with {} committed entries. The answers to {} client calls \
-             up to {:.1} s are those of one queue that does one operation at a time.",
-            verdict.committed,
-            verdict.judged,
-            verdict.upto.0 as f64 / 1e6
-        );
-        let text = match verdict.judged {
-            _ if verdict.calls_unjudged.is_some() => "✓ safe".to_owned(),
-            0 => "✓ safe · no calls judged yet".to_owned(),
-            judged => format!("✓ safe · linearizable, {}", calls(judged)),
-        };
-        pills.push(VerdictBadge::Well { text, title });
-        pills.extend(
-            verdict
-                .calls_unjudged
-                .as_ref()
-                .map(|why| not_judged("calls not judged", why)),
-        );
-    }
+            kind,
+            what,
+            why: verdict.cause.clone().unwrap_or(why),
+            title: title.or(first.map(ToString::to_string)).unwrap_or_default(),
+        }]
+    };
+    let failed = |guarantee: Guarantee| match guarantee.name() {
+        name if restates_rule(guarantee) && verdict.cause.is_none() => format!("wrong step: {name}"),
+        guarantee => format!("{guarantee} violated"),
+    };
+    // Nothing that is checked later can take a red badge back.
+    let mut pills = match VerdictClaim::of(verdict) {
+        VerdictClaim::Harm(at, harm) => {
+            let why = first.map_or(format!("at {at}"), |first| {
+                format!("at {at} · {}", failed(first.guarantee))
+            });
+            let title = harm.to_string().trim_end_matches('.').to_owned();
+            return broken(at, "✗ harm", harm.headline().to_owned(), why, Some(title));
+        }
+        VerdictClaim::LostWrite(at, write) => {
+            return broken(at, "✗ harm", write, format!("first violation at {at}"), None);
+        }
+        VerdictClaim::WrongStep(at, Some(guarantee)) => {
+            return broken(at, "✗ wrong step", failed(guarantee), format!("at {at}"), None);
+        }
+        VerdictClaim::Violated(at, guarantee) => {
+            return broken(at, "✗ violated", failed(guarantee), format!("at {at}"), None);
+        }
+        VerdictClaim::WrongStep(_, None) => vec![VerdictBadge::Open {
+            text: "wrong step · no harm found".to_owned(),
+            title: verdict.wrong_step.clone().unzip().1.unwrap_or_default(),
+        }],
+        VerdictClaim::NotJudged(why) => vec![not_judged("not judged", &why)],
+        VerdictClaim::Holds => vec![holds(verdict)],
+    };
+    let calls_unjudged = verdict.calls_unjudged.as_ref().filter(|_| verdict.unjudged.is_none());
+    pills.extend(calls_unjudged.map(|why| not_judged("calls not judged", why)));
     pills.extend(verdict.behind_seconds.map(|seconds| VerdictBadge::Open {
         text: format!("checked up to {seconds} s ago"),
         title: "The checks are behind, because the nodes have priority. They will catch up.".to_owned(),
     }));
     pills
+}
+
+fn holds(verdict: &Verdict) -> VerdictBadge {
+    let title = format!(
+        "The nodes kept all guarantees of Raft in every step, with {} committed entries. The answers to {} client calls \
+         up to {:.1} s are those of one queue that does one operation at a time.",
+        verdict.committed,
+        verdict.judged,
+        verdict.upto.0 as f64 / 1e6
+    );
+    let text = match verdict.judged {
+        _ if verdict.calls_unjudged.is_some() => "✓ safe".to_owned(),
+        0 => "✓ safe · no calls judged yet".to_owned(),
+        judged => format!("✓ safe · linearizable, {}", calls(judged)),
+    };
+    VerdictBadge::Well { text, title }
 }
 
 /// Returns a badge with the first part of the reason. The tooltip has the whole reason.
@@ -113,7 +167,7 @@ fn calls(count: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use trace::Guarantee;
+    use raft_core::{NodeId, Term};
     use trace::ReportedViolation;
 
     use super::*;
@@ -174,13 +228,17 @@ mod tests {
             ..green()
         };
         assert_eq!(texts(&red), ["Linearizable violated — at 0.007000 s"]);
+        let (term, first, second) = (Term(2), NodeId(1), NodeId(3));
         let twice = Verdict {
-            two_leaders: Some((raft_core::Term(2), raft_core::NodeId(1), raft_core::NodeId(3))),
+            findings: vec![(
+                Instant(9_000),
+                page_protocol::Finding::Harm(Harm::TwoLeaders { term, first, second }),
+            )],
             ..red.clone()
         };
         assert_eq!(
             texts(&twice),
-            ["Node 1 and Node 3 both won term 2 — first violation at 0.007000 s"]
+            ["One term has two leaders — at 0.009000 s · Linearizable violated"]
         );
         let lost = Verdict {
             lost_write: Some("push 1 99 is gone".to_owned()),

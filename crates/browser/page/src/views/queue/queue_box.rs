@@ -8,7 +8,7 @@ use raft_core::NodeId;
 use story::Suggestion;
 use story::journal::QueueName;
 
-use crate::model::Command;
+use crate::model::{Command, Model};
 use crate::shell::browser;
 use crate::shell::host::{model, send};
 use crate::shell::learn::learning::learning;
@@ -62,12 +62,19 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
     let items = list(Box::new(move || {
         source.watch(|screen| {
             let mut items = item_views(screen.queue(), None, PLACES);
-            if let Some(Harm::Lost(lost)) = screen.harm() {
-                items.push(item(
-                    lost.to_string(),
-                    move || view! { <s title="This item is lost">{lost.to_string()}</s> },
-                ));
-            }
+            let lost = screen.harm().and_then(|harm| match harm {
+                Harm::Lost { item, .. } | Harm::Skipped { item, .. } => Some(item),
+                _ => None,
+            });
+            // A slide has no journal. Its queue can be that of another leader.
+            let is_absent = |item: &i64| screen.queue().is_none_or(|queue| !queue.items.contains(item));
+            let missing = (screen.page()).map_or(Vec::from_iter(lost.filter(is_absent)), Model::missing_items);
+            items.extend(missing.into_iter().take(2).map(|missing| {
+                let class = if lost == Some(missing) { "" } else { "away" };
+                item(format!("{missing} {class}"), move || {
+                    view! { <s class=class title="This item was confirmed, but this copy of the queue lacks it">{missing.to_string()}</s> }
+                })
+            }));
             items
         })
     }));
@@ -91,7 +98,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             <h3 hidden=source.flag(has_several)>{title}</h3>
             <select aria-label="The queue" hidden=source.flag(move |screen| !has_several(screen)) on:change=choose>{choices}</select>
             <div class="queue-items" hidden=source.flag(is_gone) on:click=widgets::on(move |event| if source.is_page() { show_all(&event) })>{items}</div>
-            <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has it in memory. The logs will rebuild it."</p>
+            <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has it in memory. Only the logs are left."</p>
         </div>
     }
 }

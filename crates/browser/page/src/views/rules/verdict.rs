@@ -15,12 +15,18 @@ pub(crate) fn VerdictPills() -> impl IntoView {
         let badges = pills(&panel.verdict).into_iter().enumerate();
         badges
             .map(|(position, pill)| match pill {
-                VerdictBadge::Broken { at, what, why, title } => item(format!("{what} {why} {title}"), move || {
+                VerdictBadge::Broken {
+                    at,
+                    kind,
+                    what,
+                    why,
+                    title,
+                } => item(format!("{what} {why} {title}"), move || {
                     view! {
                         <span class="verdict bad" role="alert">
                             <button data-do=format!("at {}", at.0) title=format!("{title}. Click to show this instant.")
                                 on:click=request(move || Request::LookAt(Some(at)))>
-                                <b>"✗ violated"</b><span>{format!("✗ {what}")}</span><span>{why}</span>
+                                <b>{kind}</b><span>{format!("✗ {what}")}</span><span>{why}</span>
                             </button>
                         </span>
                     }
@@ -40,7 +46,7 @@ pub(crate) fn ViolationNotice() -> impl IntoView {
         Some(VerdictBadge::Broken { what, why, .. }) => format!("✗ {what} ({why})"),
         _ => String::new(),
     });
-    view! { <p class="notice bad violation" hidden=panel_flag(|panel| panel.verdict.violation.is_none())>{sentence}</p> }
+    view! { <p class="notice bad violation" hidden=panel_flag(|panel| panel.verdict.violation.is_none() && panel.verdict.harms().next().is_none())>{sentence}</p> }
 }
 
 /// A badge that opens the list of guarantees. The part after `·` is hidden in narrow windows.

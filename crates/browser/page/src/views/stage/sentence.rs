@@ -122,7 +122,10 @@ fn at_stop_of_dare(model: &Model) -> Option<Said> {
     let text = match dare.harm {
         Some(harm) => harm.to_string(),
         None if dare.stands_at == dare.began => goal()?,
-        None => dare.prompt?,
+        None => {
+            let parts = dare.position.iter().map(|position| translated(&position.to_string()));
+            Vec::from_iter(parts.chain([dare.prompt?])).join(" ")
+        }
     };
     Some(Said {
         text,

@@ -211,8 +211,8 @@ fn look(screen: &Screen, place: Point) -> Look {
         place,
         end: (x + (place.0 - x) * edge, y + (place.1 - y) * edge),
         talk,
-        receipt: match screen.harm() {
-            Some(Harm::Lost(item) | Harm::Twice { item, .. }) => Some((item, true)),
+        receipt: match screen.harm().and_then(Harm::item) {
+            Some(item) => Some((item, true)),
             _ => screen.dare().and_then(|dare| dare.confirmed).map(|item| (item, false)),
         },
         tickets: viewpoint

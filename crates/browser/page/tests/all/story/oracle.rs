@@ -380,7 +380,7 @@ impl Oracle<'_> {
                     })
             }),
             // Only a recorded run has it. `told_runs` holds it against the checkers.
-            C::Violated { .. } => false,
+            C::Violated { .. } | C::Found(_) => false,
             C::Unseen => self.by_members(|members| members.voters().any(|id| id.0 > self.observed)),
         }
     }

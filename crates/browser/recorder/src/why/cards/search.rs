@@ -162,6 +162,7 @@ impl Search<'_> {
             | C::InLine { .. }
             | C::Abandoned { .. }
             | C::Unseen
+            | C::Found(_)
             | C::Violated { .. } => None,
         }
     }

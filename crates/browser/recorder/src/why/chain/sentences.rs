@@ -223,7 +223,7 @@ impl Chain<'_> {
                 self.waiting_call(operation, at)
             }
             Told::InLine { ref first, .. } => self.waiting_call(first, at),
-            Told::Violated { .. } => {
+            Told::Violated { .. } | Told::Found(_) => {
                 self.verdict(at);
                 Topic::Verdict
             }

@@ -143,7 +143,7 @@ pub(super) fn progress() -> impl IntoView {
     });
     view! {
         <p class="dare-progress" hidden=lesson_flag(|view| view.dare().is_none())>
-            <span class="dots">{dots.collect_view()}</span><span>{count}</span>" "<span>"Your own cluster is unharmed."</span>
+            <span class="dots">{dots.collect_view()}</span><span>{count}</span>" "<span>"This is not your own cluster."</span>
         </p>
     }
 }
@@ -162,6 +162,7 @@ pub(super) fn DareFoot() -> impl IntoView {
     let has_ended = |view: &LessonView| is_won(view) && !view.is_elsewhere;
     let can_undo = |view: &LessonView| (view.task.iter().flat_map(|task| &task.score)).any(|score| score.can_undo);
     let has_hint = |view: &LessonView| view.dare().is_some_and(|dare| shown_hints(view) < dare.hints.len());
+    let lacks_proof = |view: &LessonView| view.dare().and_then(|dare| dare.harm?.leader()).is_some();
     let hint = act(|| {
         let next = untrack(|| with_lesson(|view| (view.name.clone(), shown_hints(view) + 1)));
         HINTS.with(|hints| hints.set(next));
@@ -183,6 +184,8 @@ pub(super) fn DareFoot() -> impl IntoView {
                 data-next="[data-do=dare-compare]" on:click=hint>"Hint"</button>
             <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
                 on:click=sending(LearnRequest::ShowSolution)>"Show me"</button>
+            <button data-do="dare-prove" hidden=lesson_flag(move |view| !has_ended(view) || !lacks_proof(view)) data-next="[data-do=dare-compare]"
+                on:click=act(|| send(Command::Pop))>"Pop to prove it"</button>
             <button data-do="dare-compare" class="on" aria-haspopup="dialog" hidden=lesson_flag(move |view| !has_ended(view))
                 on:click=act(|| question_views::call(|views| (views.compare_dare)()))>"The same moves with the rule"</button>
             <button data-do="dare-link" hidden=lesson_flag(move |view| !has_ended(view))

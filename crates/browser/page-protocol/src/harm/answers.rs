@@ -1,0 +1,240 @@
+//! Holds the answers of a run against each other, and against the queues of a leader.
+
+use std::collections::BTreeMap;
+
+use ftqueue::{Answer, Operation, QueueError, QueueId, Read, Write};
+use raft_core::{Instant, NodeId};
+
+use super::{Harm, Receipt};
+
+/// How many of the last answers are examined.
+const EXAMINED_MAX: usize = 64;
+
+/// How often each queue may have had each item before the first known call.
+pub(super) type Items = BTreeMap<(QueueId, i64), usize>;
+
+/// The calls of a run, the oldest first.
+pub(super) struct Calls<'a> {
+    all: &'a [Receipt<'a>],
+    /// Each item of a push that has not failed.
+    pushed: Vec<Pushed>,
+}
+
+struct Pushed {
+    qid: QueueId,
+    item: i64,
+    /// `None` if it is older than the calls.
+    sent: Option<Instant>,
+    confirmed: Option<Instant>,
+}
+
+impl<'a> Calls<'a> {
+    pub(super) fn new(all: &'a [Receipt<'a>], earlier: &Items) -> Calls<'a> {
+        let mut pushed = Vec::new();
+        let mut add = |qid, item, sent, confirmed| {
+            pushed.push(Pushed {
+                qid,
+                item,
+                sent,
+                confirmed,
+            })
+        };
+        for (&(qid, item), count) in earlier {
+            (0..*count).for_each(|_| add(qid, item, None, None));
+        }
+        for call in all.iter().filter(|call| !matches!(call.answer, Some((_, Err(_))))) {
+            if let Operation::Write(write) = call.operation
+                && let Some((qid, items)) = write.pushes()
+            {
+                let confirmed = call.answer.map(|(at, _)| at);
+                items
+                    .iter()
+                    .for_each(|item| add(qid, *item, Some(call.sent), confirmed));
+            }
+        }
+        Calls { all, pushed }
+    }
+
+    /// Returns what the answers alone show: the first answer that is wrong, a repeated item, and different reads.
+    pub(super) fn harm_in_answers(&self) -> Vec<Harm> {
+        let last = &self.all[self.all.len().saturating_sub(EXAMINED_MAX)..];
+        let twice = self.confirmed_items().find_map(|(qid, item)| {
+            let pushed = self.count(qid, &|it| it.item == item);
+            (self.popped(qid, item) > pushed).then_some(Harm::Twice { item, pushed })
+        });
+        let wrong = last.iter().find_map(|call| self.wrong_answer(call));
+        let differ = self.have_different_answers().then_some(Harm::Differ);
+        [wrong, twice, differ].into_iter().flatten().collect()
+    }
+
+    /// Returns how the queues of a leader contradict the answers. `items` returns a whole queue.
+    pub(super) fn harm_in_queue(&self, leader: NodeId, items: &dyn Fn(QueueId) -> Option<Vec<i64>>) -> Option<Harm> {
+        let queued = |qid, item| Some(items(qid)?.iter().filter(|own| **own == item).count());
+        let lost = self.confirmed_items().find_map(|(qid, item)| {
+            let confirmed = self.count(qid, &|it| it.item == item && it.confirmed.is_some());
+            // A pop without an answer may have taken any item.
+            let may_have_popped = self.pops(qid, &|pop| pop.answer.is_none()) > 0;
+            let is_lost = confirmed > self.popped(qid, item) + queued(qid, item)? && !may_have_popped;
+            is_lost.then_some(Harm::Lost { item, leader })
+        });
+        lost.or_else(|| {
+            self.confirmed_items().find_map(|(qid, item)| {
+                let (pushed, popped) = (self.count(qid, &|it| it.item == item), self.popped(qid, item));
+                (queued(qid, item)? > pushed.saturating_sub(popped)).then_some(Harm::Surplus {
+                    item,
+                    pushed,
+                    popped,
+                    leader,
+                })
+            })
+        })
+    }
+
+    fn confirmed_items(&self) -> impl Iterator<Item = (QueueId, i64)> {
+        let confirmed = self.pushed.iter().filter(|it| it.confirmed.is_some());
+        confirmed.map(|it| (it.qid, it.item))
+    }
+
+    fn count(&self, qid: QueueId, fits: &dyn Fn(&Pushed) -> bool) -> usize {
+        self.pushed.iter().filter(|it| it.qid == qid && fits(it)).count()
+    }
+
+    fn pops(&self, qid: QueueId, fits: &dyn Fn(&Receipt<'_>) -> bool) -> usize {
+        let pop = Operation::Write(Write::Pop { qid });
+        (self.all.iter().filter(|call| *call.operation == pop && fits(call))).count()
+    }
+
+    fn popped(&self, qid: QueueId, item: i64) -> usize {
+        self.pops(qid, &|pop| {
+            pop.answer.is_some_and(|(_, answer)| answer == Ok(Answer::Item(item)))
+        })
+    }
+
+    /// Judges the answer of a pop or a read by the calls that certainly came before it, and by those that may have.
+    fn wrong_answer(&self, call: &Receipt<'_>) -> Option<Harm> {
+        let ((ended, answer), qid) = (call.answer?, call.operation.qid()?);
+        let is_confirmed_before = |it: &Pushed, at: Instant| it.confirmed.is_some_and(|confirmed| confirmed < at);
+        let may_have_taken = |fits: &dyn Fn(i64) -> bool| {
+            self.pops(qid, &|pop| {
+                let has_taken = |(_, answer)| matches!(answer, Ok(Answer::Item(item)) if fits(item));
+                pop.sent <= ended && pop.answer.is_none_or(has_taken)
+            })
+        };
+        let got = match (call.operation, answer) {
+            (Operation::Read(Read::Qsize { .. }), Ok(Answer::Size(size))) => {
+                let confirmed = self.count(qid, &|it| is_confirmed_before(it, call.sent));
+                let least = confirmed.saturating_sub(may_have_taken(&|_| true));
+                let taken = self.pops(qid, &|pop| matches!(pop.answer, Some((at, Ok(_))) if at < call.sent));
+                let most = self.count(qid, &|it| it.sent <= Some(ended)).saturating_sub(taken);
+                let nearest = size.min(most as u64).max(least as u64);
+                return (nearest != size).then_some(Harm::WrongSize { size, nearest });
+            }
+            (_, Ok(Answer::Item(item))) => Some(item),
+            (_, Err(QueueError::Empty)) => None,
+            _ => return None,
+        };
+        // An item that was confirmed before this instant is ahead of the one in the answer.
+        let sources = self.pushed.iter().filter(|it| it.qid == qid && Some(it.item) == got);
+        let before = got.map_or(Some(call.sent), |_| sources.map(|it| it.sent).min()?)?;
+        self.confirmed_items().find_map(|(_, item)| {
+            let ahead = self.count(qid, &|it| it.item == item && is_confirmed_before(it, before));
+            let is_skipped = ahead > may_have_taken(&|taken| taken == item) && self.popped(qid, item) == 0;
+            is_skipped.then_some(Harm::Skipped { item, got })
+        })
+    }
+
+    fn have_different_answers(&self) -> bool {
+        let is_read = |call: &&Receipt<'_>| matches!(call.operation, Operation::Read(_));
+        let reads = self.all.iter().rev().filter(is_read).take(EXAMINED_MAX);
+        let reads = Vec::from_iter(reads.filter_map(|call| Some((call, call.answer?))));
+        let is_written = |from: Instant, until: Instant| {
+            let mut writes = self.all.iter().filter(|call| !is_read(call));
+            writes.any(|call| call.sent <= until && call.answer.is_none_or(|(ended, _)| ended >= from))
+        };
+        reads.iter().enumerate().any(|(position, (one, (ended, answer)))| {
+            reads[..position].iter().any(|(other, (also_ended, other_answer))| {
+                one.operation == other.operation
+                    && answer != other_answer
+                    && !is_written(one.sent.min(other.sent), *ended.max(also_ended))
+            })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    type Call = (&'static str, Option<Result<Answer, QueueError>>);
+
+    /// Judges calls that follow each other, each with its answer if it has one, and the queue 1 of a leader.
+    fn harm(calls: &[Call], queue: Option<&[i64]>) -> Option<Harm> {
+        let operations = Vec::from_iter(calls.iter().map(|(line, _)| node::command_line::parse(line).unwrap()));
+        let receipts = (0..)
+            .zip(operations.iter().zip(calls))
+            .map(|(turn, (operation, (_, answer)))| Receipt {
+                operation,
+                sent: Instant(10 * turn),
+                answer: answer.map(|answer| (Instant(10 * turn + 5), answer)),
+            });
+        let receipts = Vec::from_iter(receipts);
+        let calls = Calls::new(&receipts, &Items::new());
+        let in_answers = calls.harm_in_answers().first().copied();
+        in_answers.or(calls.harm_in_queue(LEADER, &|_| queue.map(<[i64]>::to_vec)))
+    }
+
+    const LEADER: NodeId = NodeId(1);
+    const PUSH: Call = ("push 1 7", Some(Ok(Answer::Pushed)));
+    const POP: Call = ("pop 1", Some(Ok(Answer::Item(7))));
+
+    #[test]
+    fn only_a_confirmed_item_that_no_pop_can_have_taken_is_lost() {
+        let (item, leader) = (7, LEADER);
+        assert_eq!(harm(&[PUSH], Some(&[])), Some(Harm::Lost { item, leader }));
+        assert_eq!(harm(&[PUSH, PUSH], Some(&[7])), Some(Harm::Lost { item, leader }));
+        assert_eq!(harm(&[PUSH], None), None);
+        assert_eq!(harm(&[("push 1 7", None)], Some(&[])), None);
+        assert_eq!(harm(&[PUSH, POP], Some(&[])), None);
+        assert_eq!(harm(&[PUSH, ("pop 1", None)], Some(&[])), None);
+    }
+
+    #[test]
+    fn an_item_comes_twice_in_the_queue_or_in_the_answers() {
+        let (item, pushed, leader) = (7, 1, LEADER);
+        let surplus = |popped| Harm::Surplus {
+            item,
+            pushed,
+            popped,
+            leader,
+        };
+        assert_eq!(harm(&[PUSH], Some(&[7, 7])), Some(surplus(0)));
+        assert_eq!(harm(&[PUSH, POP], Some(&[7])), Some(surplus(1)));
+        assert_eq!(harm(&[PUSH, POP, POP], None), Some(Harm::Twice { item, pushed }));
+        assert_eq!(harm(&[PUSH, ("push 1 7", None)], Some(&[7, 7])), None);
+    }
+
+    #[test]
+    fn an_answer_must_not_skip_a_confirmed_item() {
+        let (item, empty) = (7, ("pop 1", Some(Err(QueueError::Empty))));
+        let (later, top) = (("push 1 9", PUSH.1), ("top 1", Some(Ok(Answer::Item(9)))));
+        assert_eq!(harm(&[PUSH, empty], None), Some(Harm::Skipped { item, got: None }));
+        assert_eq!(
+            harm(&[PUSH, later, top], None),
+            Some(Harm::Skipped { item, got: Some(9) })
+        );
+        assert_eq!(harm(&[later, PUSH, top], None), None);
+        assert_eq!(harm(&[PUSH, ("pop 1", None), empty], None), None);
+    }
+
+    #[test]
+    fn a_size_is_harm_unless_a_write_can_explain_it() {
+        let size = |size| ("qsize 1", Some(Ok(Answer::Size(size))));
+        let wrong = |size, nearest| Some(Harm::WrongSize { size, nearest });
+        assert_eq!(harm(&[PUSH, size(0)], None), wrong(0, 1));
+        assert_eq!(harm(&[PUSH, POP, size(1)], None), wrong(1, 0));
+        assert_eq!(harm(&[size(0), PUSH, size(1)], None), None);
+        assert_eq!(harm(&[("push 1 7", None), size(0), size(1)], None), None);
+        let top = |item| ("top 1", Some(Ok(Answer::Item(item))));
+        assert_eq!(harm(&[top(1), top(2)], None), Some(Harm::Differ));
+    }
+}
