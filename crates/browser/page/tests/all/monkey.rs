@@ -5,6 +5,7 @@
 
 mod calls;
 mod cases;
+mod findings;
 mod moves;
 mod page;
 mod playing;

@@ -70,9 +70,9 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             let is_absent = |item: &i64| screen.queue().is_none_or(|queue| !queue.items.contains(item));
             let missing = (screen.page()).map_or(Vec::from_iter(lost.filter(is_absent)), Model::missing_items);
             items.extend(missing.into_iter().take(2).map(|missing| {
-                let class = if lost == Some(missing) { "" } else { "away" };
-                item(format!("{missing} {class}"), move || {
-                    view! { <s class=class title="This item was confirmed, but this copy of the queue lacks it">{missing.to_string()}</s> }
+                let is_away = lost != Some(missing);
+                item(format!("{missing} {is_away}"), move || {
+                    view! { <s data-away=is_away title="This item was confirmed, but this copy of the queue lacks it">{missing.to_string()}</s> }
                 })
             }));
             items
