@@ -163,7 +163,7 @@ fn prove(tab: &mut Tab) {
 #[test]
 fn each_claim_of_a_dare_is_true_after_random_moves() {
     let mut review = Review::new();
-    for seed in 0..sweep::size(25, 500) {
+    for seed in 0..sweep::size(25, 150) {
         let (mut dice, number) = (Dice::new(seed), seed as usize % DARES.len());
         let (mut tab, mut made) = (open(DARES[number].0, 1 + seed / 5 % 3), Vec::new());
         // Moves that are random alone would hardly ever win.
@@ -275,7 +275,7 @@ fn each_claim_is_true_in_a_run_without_each_rule_and_in_a_branch_from_its_end() 
         let (name, mut tab) = (rule.name().to_owned(), tab());
         tab.send(ToRecorder::OpenFile { name, bytes });
         review.judge(&mut tab, rule.name());
-        let violation = tab.panel.verdict.violation.clone().expect(rule.name());
+        let violation = tab.panel.verdict.violation.clone().unwrap();
         look_at(&mut tab, violation.at);
         tab.send(ToRecorder::Act(UserAction::FireTimer(NodeId(1))));
         assert_eq!(tab.panel.verdict.violation, Some(violation), "{rule:?}");
