@@ -185,7 +185,7 @@ impl Story {
     }
 
     /// Adds what the checkers have found in the live run, as far as the story has come. Reports whether it has added a sentence.
-    pub fn tell_findings(&mut self, findings: &[(Instant, page_protocol::Finding)], now: Instant) -> bool {
+    pub(crate) fn tell_findings(&mut self, findings: &[(Instant, page_protocol::Finding)], now: Instant) -> bool {
         let last = self.episodes.last().map(Episode::last_instant);
         let until = if self.is_watching() || self.is_open() {
             last

@@ -113,6 +113,11 @@ impl Teller {
             .or(won.map(|(at, ..)| *at))
     }
 
+    /// Adds what the checkers have found up to the last instant that was told. Reports whether the story has changed.
+    pub fn tell_findings(&mut self, findings: &[(Instant, page_protocol::Finding)]) -> bool {
+        self.story.tell_findings(findings, self.now)
+    }
+
     fn next_instant(&self) -> Option<Instant> {
         let tick = Instant((self.now.0 / TICK_US + 1).saturating_mul(TICK_US));
         let firsts = [

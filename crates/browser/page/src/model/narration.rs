@@ -182,9 +182,9 @@ impl Model {
 
     /// Adds the wrong steps and the harm of the live run to its story, while the verdict is about that run.
     pub(super) fn tell_findings(&mut self) {
-        let (findings, story) = (&self.panel.verdict.findings, &mut self.narration.live.teller.story);
+        let (findings, teller) = (&self.panel.verdict.findings, &mut self.narration.live.teller);
         let is_live = self.panel.shown().is_some_and(|run| run.id == page_protocol::LIVE);
-        if is_live && story.tell_findings(findings, self.now) {
+        if is_live && teller.tell_findings(findings) {
             self.story_changed();
         }
     }
