@@ -53,7 +53,8 @@ pub enum Obstacle {
 pub fn can_foresee(cluster: &Cluster) -> bool {
     let may_win_otherwise = |node: &Node| {
         let end = |node: &Node| (node.last_term(), node.last_index());
-        let may_vote = |voter: &Node| takes_part(voter) && cluster.are_linked(node.id, voter.id) && end(voter) <= end(node);
+        let may_vote =
+            |voter: &Node| takes_part(voter) && cluster.are_linked(node.id, voter.id) && end(voter) <= end(node);
         (node.status.as_ref()).is_some_and(|own| own.configuration != *cluster.configuration())
             && takes_part(node)
             && cluster.tally_for(node, &may_vote).is_enough()

@@ -126,7 +126,7 @@ pub struct Episode {
     /// At most [`SENTENCES_MAX`], and its surprises.
     pub sentences: Vec<Sentence>,
     /// How many sentences it had before the next action cut it short, if one did.
-    told_by_itself: Option<usize>,
+    pub(crate) told_by_itself: Option<usize>,
 }
 
 impl Episode {
@@ -184,6 +184,17 @@ impl Story {
             return None;
         }
         next
+    }
+
+    /// Adds what the checkers have found in the live run, as far as the story has come. Reports whether it has added a sentence.
+    pub(crate) fn tell_findings(&mut self, findings: &[(Instant, page_protocol::Finding)], now: Instant) -> bool {
+        let last = self.episodes.last().map(Episode::last_instant);
+        let until = if self.is_watching() || self.is_open() {
+            last
+        } else {
+            Some(now)
+        };
+        crate::harm::tell_new(&mut self.episodes, findings, until)
     }
 
     /// Notes that a person has taken a rule away, so that this is not suggested again.

@@ -186,6 +186,27 @@ fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
     ]);
 }
 
+/// Each way in which a leader can be out of reach has its own words.
+#[test]
+fn the_headline_says_in_which_direction_a_leader_is_cut_off() {
+    for (fault, lack) in [
+        ("cut from node 1 to all", "Unheard"),
+        ("cut from all to node 1", "HearsTooFew"),
+        (
+            "cut from node 1 to node 2, 3\ndo: cut from node 4, 5 to node 1",
+            "OneWay",
+        ),
+        ("pause node 1", "Stalls"),
+    ] {
+        let card = format!(
+            "title: One way\nstep:\ndo: start all\ndo: fire the timer of node 1\nwait: the cluster agrees\ndo: {fault}"
+        );
+        let mut findings = Findings::default();
+        check_card(fault, &card, &mut findings);
+        findings.conclude(&[lack]);
+    }
+}
+
 /// One acknowledgement arrives at once, and the others three seconds later, long after the next election.
 #[test]
 fn a_deposed_leader_finishes_a_commit_with_a_whole_quorum() {

@@ -40,7 +40,12 @@ impl Cluster {
             return Some(EntryMark::Unflushed);
         }
         // Without a rule, two nodes can have committed different entries here.
-        let witnesses = || [node].into_iter().chain(self.nodes()).filter(|witness| witness.last_committed() >= index);
+        let witnesses = || {
+            [node]
+                .into_iter()
+                .chain(self.nodes())
+                .filter(|witness| witness.last_committed() >= index)
+        };
         let committed = || witnesses().filter_map(|witness| witness.entry(index));
         Some(if committed().any(|it| it == entry) {
             EntryMark::CommittedUnawares

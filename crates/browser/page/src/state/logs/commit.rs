@@ -52,7 +52,7 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>
         explanation.reasons.retain(|reason| !reason.rests_on_rules());
         match explanation.title {
             CommitClaim::Committed(_) | CommitClaim::AllCommitted(_) if cluster.rules != Rules::default() => {
-explanation.reasons.push(CommitClaim::RuleIsOff)
+                explanation.reasons.push(CommitClaim::RuleIsOff)
             }
             CommitClaim::NoLeader => explanation.title = CommitClaim::NobodyLeadsMajority,
             _ => {}
@@ -76,7 +76,12 @@ fn with_all_rules(cluster: &Cluster, now: Instant, selected: Option<(NodeId, Log
     }
     if leader.last_committed() < commit_index && has_other_entry(cluster, leader, commit_index) {
         let reasons = vec![CommitClaim::HasOtherEntry(leader.id, commit_index)];
-        return Some(CommitExplanation::held(leader.term(), CommitClaim::LeaderLacks, reasons, "Raft §5.4.1"));
+        return Some(CommitExplanation::held(
+            leader.term(),
+            CommitClaim::LeaderLacks,
+            reasons,
+            "Raft §5.4.1",
+        ));
     }
     if let Some(other) = selected.and_then(|(id, index)| other_entry(cluster, leader, cluster.node(id)?, index)) {
         return Some(other);

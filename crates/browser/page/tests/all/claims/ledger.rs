@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ftqueue::Command;
 use node::Node;
 use node::protocol::{NodeEvent, Status};
-use ftqueue::Command;
-use raft_core::{Configuration, Entry, Payload, Event, Instant, LogIndex, NodeId, Role, Rules, Term};
+use raft_core::{Configuration, Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Rules, Term};
 use recorder::ScenarioCuts;
 use test_kit::truth::{Truth, is_quorum, needed};
 use trace::{RunEvent, RunEventKind};
@@ -106,7 +106,8 @@ impl State {
     }
 
     pub(super) fn entry(&self, index: LogIndex) -> Option<&Entry<Command>> {
-        self.log.get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)
+        self.log
+            .get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)
     }
 
     pub(super) fn has_same_write(&self, one: LogIndex, other: LogIndex) -> bool {

@@ -357,11 +357,19 @@ impl<'a> Oracle<'a> {
                 let knows = running.is_some_and(|state| index <= state.status.commit_index);
                 let has_applied = running.is_some_and(|state| index <= state.status.last_applied);
                 let in_snapshot = |id: &NodeId| ledger.states(*id).iter().any(|it| it.status.snapshot_index >= index);
+                // Without a rule, two entries can have the same index and term.
+                let has_twin = || {
+                    let others = ledger.ids.iter().flat_map(|id| ledger.states(*id));
+                    let mut committed = others
+                        .filter(|it| it.status.commit_index >= index)
+                        .filter_map(|it| it.entry(index));
+                    committed.any(|other| other.term == term && Some(other) != node.entry(index))
+                };
                 let is_true = match mark {
                     EntryMark::Applied => is_committed && has_applied,
                     EntryMark::Committed => is_committed && knows && !has_applied,
                     EntryMark::CommittedUnawares => is_committed && !knows && is(true),
-                    EntryMark::Uncommitted => self.is_open(index, term) && is(true),
+                    EntryMark::Uncommitted => (self.is_open(index, term) || has_twin()) && is(true),
                     EntryMark::Unflushed => is(false),
                     EntryMark::Undecided => index <= ledger.committed() && ledger.ids.iter().any(in_snapshot),
                 };
@@ -525,7 +533,9 @@ impl<'a> Oracle<'a> {
             }
             CommitClaim::Lost => all().all(|state| state.status.last_index < ledger.committed()),
             CommitClaim::LeaderLacks => ledger.lacks_committed(leader?, ledger.committed()),
-            CommitClaim::HasOtherEntry(id, index) => is_leader(*id) && leader?.term_at(*index).is_some() && ledger.lacks_committed(leader?, *index),
+            CommitClaim::HasOtherEntry(id, index) => {
+                is_leader(*id) && leader?.term_at(*index).is_some() && ledger.lacks_committed(leader?, *index)
+            }
             CommitClaim::LogEndsEarlier {
                 committed,
                 leader: id,

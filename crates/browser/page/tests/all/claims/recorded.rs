@@ -7,7 +7,7 @@ use node::protocol::Status;
 use raft_core::{Instant, NodeId, Role, Standing, Term, VoteRefusal};
 use recorder::Recorder;
 use recorder::claims::{ElectionClaim, Obstacle};
-use timeline::EventIndex;
+use timeline::{EventIndex, Mark, MarkKind, Subject};
 use trace::tape::NodeSegment;
 
 use super::findings::Findings;
@@ -50,6 +50,42 @@ pub(super) fn gaps(timeline: &EventIndex, end: Instant, ledger: &Ledger, finding
         let is_led = won == ended || timeline.leaderless(won, end).is_none();
         findings.require(is_led, "gap", &|| format!("Gap at {won}"));
         led_until = led_until.max(Some(ended));
+    }
+}
+
+/// Judges what each mark of the timeline says of its node.
+pub(super) fn marks(timeline: &EventIndex, end: Instant, ledger: &Ledger, findings: &mut Findings) {
+    for mark in timeline.marks_within(Instant(0), end) {
+        let states = || ledger.truth.during(mark.node, mark.at, mark.at);
+        // A node can crash in the instant of its step.
+        let is = |test: &dyn Fn(&Status) -> bool| states().any(|state| state.is_none_or(test));
+        let is_true = match mark.kind {
+            MarkKind::Crashed | MarkKind::Stopped | MarkKind::Lost => states().any(|state| state.is_none()),
+            MarkKind::Booted { last_index } | MarkKind::Appended { last: last_index, .. } => {
+                is(&|it| it.last_index >= last_index)
+            }
+            MarkKind::Candidate { term } | MarkKind::Deposed { term } => is(&|it| it.term >= term),
+            MarkKind::Elected { term, votes } => is(&|it| it.term > term || it.votes.len() >= votes.into()),
+            MarkKind::Committed { to } | MarkKind::Learned { to } => is(&|it| it.commit_index >= to),
+            MarkKind::Truncated { from } => is(&|it| it.last_index >= from),
+            MarkKind::Configured { index, .. } => is(&|it| it.configuration_index >= index),
+            MarkKind::LostMajority { .. } | MarkKind::Resigned => is(&|it| it.role != Role::Leader),
+            MarkKind::Transfers { to, .. } => is(&|it| it.transfer_to == Some(to)),
+            MarkKind::Stretched { tenths } => is(&|it| it.stretch_tenths == tenths),
+            MarkKind::Rejoined => is(&|it| !it.is_rejoining),
+            MarkKind::Synced { .. } | MarkKind::TransferFailed(_) => is(&|_| true),
+        };
+        findings.place.2 = mark.at;
+        findings.judge(&mark.kind, &Title(mark), is_true);
+    }
+}
+
+/// Makes the words of a mark only when they are needed.
+struct Title(Mark);
+
+impl std::fmt::Display for Title {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&Subject::Mark(self.0).title())
     }
 }
 

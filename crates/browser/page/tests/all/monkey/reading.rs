@@ -9,12 +9,13 @@ use page::model::Command;
 use page::state::stage::halves::LinkChange;
 use page_protocol::DARES;
 use raft_core::{Feature, Features, NodeId, Rule, Rules};
-use story::{Place, Tempo};
+use story::{Claim, Place, Tempo};
 use trace::UserAction;
 
 use super::Monkey;
 use super::moves::Move;
 use crate::claims::{Findings, Replay};
+use crate::harms;
 
 const MOVES_A_VISIT: usize = 16;
 const MOVES: [Move; 12] = [
@@ -116,10 +117,13 @@ impl Monkey {
         }
         let ms = self.dice().pick(&[25.0, 50.0, 400.0, 1_000.0]).unwrap();
         self.page.wait(ms);
-        if self.is_printing {
-            println!("TEMP {} {:?}", self.describe(), self.page.model.panel().verdict.violation);
-        } // TEMP
         self.page.wait_for_recorder();
+    }
+
+    /// Judges the verdict's badge and what a dare says. That replays the whole run, so it is done only where they change.
+    fn judge_harm(&self, findings: &mut Findings) {
+        let wrong = harms::false_claims(&harms::Screen::of(&self.page.model), self.page.recording());
+        findings.require(wrong.is_empty(), "harm", &|| wrong.join("; "));
     }
 
     /// Clicks each sentence of the shown story, in the order of time.
@@ -147,7 +151,11 @@ impl Monkey {
                 );
             }
             replay.judge(&self.page.model, findings);
+            if matches!(self.page.model.shown_sentence().unwrap().claim, Claim::Found(_)) {
+                self.judge_harm(findings);
+            }
         }
+        self.judge_harm(findings);
     }
 }
 
@@ -158,6 +166,9 @@ fn visit(seed: u64, is_printing: bool, findings: &mut Findings) {
     monkey.enter(Setting::of(seed));
     for _ in 0..MOVES_A_VISIT {
         monkey.disturb();
+        if monkey.page.model.dare_at_stop().is_some() {
+            monkey.judge_harm(findings);
+        }
     }
     monkey.page.wait(1_500.0);
     monkey.page.wait_for_recorder();
@@ -175,16 +186,7 @@ fn read_visits(half: u64) {
         let has_ended = std::panic::catch_unwind(visit).is_ok();
         findings.require(has_ended, "visit", &|| "Panic".to_owned());
     }
-    let expected = [
-        "Both",
-        "OneWay",
-        "Marks",
-        "Stalls",
-        "Unheard",
-        "HearsTooFew",
-        "NoMajority",
-        "BothMajorities",
-    ];
+    let expected = ["Both", "OneWay", "Marks", "Unheard", "NoMajority", "BothMajorities"];
     findings.conclude(if count < 400 { &[] } else { &expected });
 }
 
