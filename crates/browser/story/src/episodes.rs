@@ -9,6 +9,7 @@
 //! An episode does not follow a script for its action. It tells whatever matters until the cluster has settled, has no
 //! majority, or takes too long. So a new action can close it at any time: calls and changes of the members that are still
 //! open pass to the next episode, and get their endings there. What ends later gets an episode of its own (`waits`).
+//! The steps that matter get their sentences whoever has caused them: see `commits`, `stale_reads`, `walk_back` and `single_steps`.
 //! All sentences are in the order of the run. Details give way when six sentences would not suffice for the outcome (`scene`).
 //!
 //! A [`Teller`](crate::Teller) feeds the story, and a [`Reader`] goes through its sentences one at a time.
@@ -16,12 +17,15 @@
 mod call_sentences;
 mod calls;
 mod claim;
+mod commits;
+mod cost;
 mod ended_call;
 mod ending;
 mod events;
 mod gesture;
 mod headline;
 mod ledger;
+mod links;
 mod load;
 mod news;
 mod reader;
@@ -29,9 +33,12 @@ mod recall;
 mod rollback;
 mod routine;
 mod scene;
+mod single_steps;
+mod stale_reads;
 mod suggestion;
 mod unprompted;
 mod waits;
+mod walk_back;
 mod wording;
 
 use node::protocol::NodeEvent;
@@ -43,6 +50,7 @@ use super::diagnosis::{has_unseen, shortage, steady_leader};
 use super::journal::{Author, JournalAction, QueueName, ToldAct, just_before};
 use calls::Calls;
 pub use claim::{Caller, Claim, Detour, Objection};
+pub use cost::Cost;
 use gesture::Gesture;
 pub use headline::{Headline, headline};
 use ledger::Ledger;
@@ -125,6 +133,8 @@ pub struct Episode {
     pub ended: Option<Instant>,
     /// At most [`SENTENCES_MAX`], and its surprises.
     pub sentences: Vec<Sentence>,
+    /// The positions of the sentences that have a cost, each with that.
+    costs: Vec<(usize, Cost)>,
 }
 
 impl Episode {
@@ -239,7 +249,8 @@ impl Story {
     }
 
     /// Notes an event of a node.
-    pub(crate) fn observe(&mut self, node: NodeId, at: Instant, event: &NodeEvent) {
+    pub(crate) fn observe(&mut self, node: NodeId, at: Instant, event: &NodeEvent, cluster: &Cluster) {
+        self.news.reads.observe(node, event, &self.ledger, cluster);
         self.news.add(node, at, event, self.scene.is_some());
     }
 
@@ -258,6 +269,7 @@ impl Story {
     pub(crate) fn update(&mut self, now: Instant, cluster: &Cluster) {
         self.note_round_trip(now, cluster);
         self.advance(now, cluster, false);
+        self.news.reads.forget_answers();
         self.look_for_ending(cluster);
         self.earlier_load = self.new_load;
     }
@@ -301,6 +313,9 @@ impl Story {
     pub(crate) fn roll_back(&mut self, at: Instant) {
         self.episodes.retain_mut(|episode| {
             episode.sentences.retain(|sentence| sentence.at <= at);
+            episode
+                .costs
+                .retain(|(position, _)| *position < episode.sentences.len());
             episode.ended = Some(episode.ended.map_or(at, |ended| ended.min(at)));
             episode.began <= at && !(episode.heading.is_empty() && episode.sentences.is_empty())
         });
@@ -393,6 +408,7 @@ impl Story {
             began,
             ended: None,
             sentences: Vec::new(),
+            costs: Vec::new(),
         });
         keep_last_episodes(&mut self.episodes, EPISODES_MAX);
         let position = self.episodes.len() - 1;

@@ -229,13 +229,17 @@ impl Flights {
     /// anybody can read it.
     pub fn lately(&self, at: Instant) -> Traffic {
         let since = Instant(at.0.saturating_sub(Duration::from_millis(1_000).0));
-        let has_forgotten = self.messages.len() == MESSAGES_MAX && self.messages[0].sent > since;
-        let period = if has_forgotten {
+        let period = if self.has_forgotten(since) {
             Period::PartOfSecond
         } else {
             Period::Second
         };
         Traffic::of(self.between(since, at), period)
+    }
+
+    /// Reports whether messages that were sent from an instant on may have been dropped from the list.
+    pub(crate) fn has_forgotten(&self, since: Instant) -> bool {
+        self.messages.len() == MESSAGES_MAX && self.messages[0].sent > since
     }
 
     /// Returns twice the flight time of the fastest message between two instants, rounded down to ten milliseconds.

@@ -159,6 +159,19 @@ fn expected(claim: &Claim) -> Vec<Expected> {
                 &format!("showed {node} who leads"),
             ],
         ),
+        C::BreaksTie { node, .. } | C::Unapplied { node, .. } | C::ReadsStale { node, .. } => {
+            state(about(node), &[&node.to_string()])
+        }
+        C::Adds {
+            leader: node,
+            last: index,
+            ..
+        }
+        | C::Copies { node, last: index, .. }
+        | C::SuccessorHas { node, index } => {
+            state(format!("Why does {node} have entry {index}?"), &[&node.to_string()])
+        }
+        C::Forgets { node, index } => state(format!("Why does {node} lack entry {index}?"), &[&node.to_string()]),
         C::StillBelieves { node, .. } => event(format!("Why does {node} lead"), &["still believes"]),
         C::Follows { node, leader } => event(
             about(node),
@@ -180,14 +193,18 @@ fn expected(claim: &Claim) -> Vec<Expected> {
                 &format!("The log of {node} ends"),
             ],
         ),
-        C::Drops { node, index } => event(format!("Why did {node} overwrite "), &[&format!("entry {index},")]),
+        C::Drops { node, index } | C::Replaces { node, index } => {
+            event(format!("Why did {node} overwrite "), &[&format!("entry {index},")])
+        }
         C::Overwrites { node, index, write } => event(
             format!("Why did {node} overwrite {}?", name(&Operation::Write(write.clone()))),
             &[&format!("entry {index},")],
         ),
         C::GetsSnapshot { node, index } => event(format!("Why does {node} have entry {index}?"), &["snapshot"]),
         C::CaughtUp { nodes, .. } => state(format!("How did {} catch up?", nodes[0]), &[&nodes[0].to_string()]),
-        C::Committed { leader, index, .. } => event(
+        C::Committed { leader, index, .. }
+        | C::Commits { leader, index, .. }
+        | C::CountsAbsent { leader, index, .. } => event(
             format!("Why does {leader} know that entry {index} is committed?"),
             &[&format!("{leader} committed up to entry")],
         ),
@@ -241,6 +258,12 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         C::Start { .. }
         | C::CutOff { .. }
         | C::Links { .. }
+        | C::OneWay { .. }
+        | C::LinkedOnly { .. }
+        | C::Mended { .. }
+        | C::Beats { .. }
+        | C::Differs { .. }
+        | C::GoesBack { .. }
         | C::Split { .. }
         | C::Set(_)
         | C::Altered { .. }

@@ -223,11 +223,11 @@ impl Review {
                 newer: Some(term),
             } => format!("{node} enters {term} "),
             C::Follows { node, leader } => format!("{node} follows {leader}."),
-            C::LogEnds { node, .. } => format!("{node} refuses"),
+            C::LogEnds { node, .. } | C::Differs { node, .. } => format!("{node} refuses"),
             C::Drops { node, .. } | C::Overwrites { node, .. } => format!("{node} drops"),
             C::GetsSnapshot { node, .. } => format!("{node} replaces"),
             C::Written { leader, index, .. } => format!("{leader} stores entry {index}."),
-            C::Committed { leader, .. } => format!("{leader} commits"),
+            C::Committed { leader, .. } | C::Commits { leader, .. } => format!("{leader} commits"),
             C::CannotCommit { leader, index, .. } => format!("{leader} does not commit entry {index} "),
             C::Confirmed { leader } => format!("{leader} knows that it still led"),
             C::StepsDown { node, .. }

@@ -80,7 +80,7 @@ fn in_branch(tab: &mut Tab, action: UserAction) -> Passage {
     passages(&story(tab)).remove(0)
 }
 
-fn stills(tab: &mut Tab, passage: &Passage) -> Vec<Still> {
+pub(crate) fn stills(tab: &mut Tab, passage: &Passage) -> Vec<Still> {
     let instants = passage
         .sentences
         .iter()

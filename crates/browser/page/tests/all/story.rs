@@ -12,6 +12,7 @@ mod oracle;
 mod reading;
 mod slow_motion;
 mod stage;
+mod steps;
 mod together;
 mod why;
 
@@ -127,8 +128,9 @@ impl Dice {
     }
 }
 
-/// Lets a person act at random on the cluster of a seed. Returns the errors, the kinds of claims and the texts.
-fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
+/// Lets a person act at random on the cluster of a seed, which draws the missing rule unless one is given. Returns the errors, the kinds of
+/// claims and the texts.
+fn play(seed: u64, without: Option<Rule>) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
     let mut dice = Dice(ChaCha8Rng::seed_from_u64(seed));
     let drawn = |features: Features, feature: &Feature| features.with(*feature, dice.below(3) > 0);
     let features = Feature::ALL.iter().fold(Features::NONE, drawn);
@@ -139,7 +141,7 @@ fn play(seed: u64) -> (Vec<String>, BTreeSet<String>, BTreeSet<String>) {
         every_fault: dice.below(4) == 0,
         rate: Some(20),
         // This rule changes what most sentences count.
-        ablate: (dice.pick(Rule::ALL).filter(|_| dice.below(4) == 0))
+        ablate: (without.or(dice.pick(Rule::ALL).filter(|_| dice.below(4) == 0)))
             .or((seed % 25 == 7).then_some(Rule::FullMajority)),
         features: Some(if dice.below(2) == 0 {
             features
@@ -300,7 +302,7 @@ fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
     let (first, end) = seeds.split_once("..").unwrap();
     let (mut errors, mut kinds, mut texts) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
     for seed in first.parse().unwrap()..end.parse().unwrap() {
-        let played = std::panic::catch_unwind(|| play(seed));
+        let played = std::panic::catch_unwind(|| play(seed, None));
         let played = played.unwrap_or_else(|_| (vec![format!("seed {seed} panics")], BTreeSet::new(), BTreeSet::new()));
         errors.extend(played.0);
         kinds.extend(played.1);
@@ -336,6 +338,36 @@ fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
     if sweep::is_deep() {
         assert_eq!(missing, NOT_DRAWN);
     }
+}
+
+#[test]
+fn no_sentence_assumes_a_rule() {
+    use Rule::*;
+    let spoken_of = [
+        FullMajority,
+        RefuseStaleAppend,
+        DropTailOnConflict,
+        ConfirmLeadershipBeforeRead,
+        OnlyAcceptanceConfirms,
+        CommitByBothMajorities,
+        CatchUpBeforeVoting,
+    ];
+    let rules = sweep::size(&spoken_of[..1], &spoken_of)
+        .iter()
+        .flat_map(|rule| [*rule; 4]);
+    let (mut errors, mut texts) = (Vec::new(), BTreeSet::new());
+    for (seed, rule) in (1_000..).zip(rules.chain(sweep::size(&spoken_of[1..], Rule::ALL).iter().copied())) {
+        let played = play(seed, Some(rule));
+        errors.extend(played.0);
+        texts.extend(played.2);
+    }
+    assert!(
+        errors.is_empty(),
+        "{} claims are false:\n{}",
+        errors.len(),
+        errors.join("\n")
+    );
+    check_texts(&texts);
 }
 
 /// Accepts suggestions until the lessons are next, and returns their kinds.

@@ -3,11 +3,10 @@
 use ftqueue::{Operation, Write};
 use raft_core::{Instant, LogIndex};
 
-use super::claim::Claim;
+use super::claim::{Claim, Detour};
 use super::scene::{Rank, Telling};
 use crate::cluster::Node;
 use crate::diagnosis::is_reached;
-use crate::quorum::Tally;
 
 impl Telling<'_> {
     /// Drafts the way of the episode's own write: into the leader's log, and to a majority.
@@ -73,8 +72,12 @@ impl Telling<'_> {
             && status.configuration_index < index
             && !status.configuration.is_joint
             && self.told(&is_written) > 0
+            && self.told(&|told| matches!(told, Claim::Commits { index: at, .. } if *at >= index)) == 0
         {
-            let tally = Tally::of(&status.configuration, &|id| step.copies.contains(&id));
+            let tally = leader
+                .threshold
+                .count(&status.configuration, &|id| step.copies.contains(&id))
+                .weakest();
             if tally.is_enough() {
                 let claim = Claim::Committed {
                     leader: id,
@@ -112,7 +115,16 @@ impl Telling<'_> {
 
     /// Tells the results that calls of earlier episodes have got. If the episode `is_ending`, none of them waits for anything.
     pub(super) fn tell_earlier_answers(&mut self, is_ending: bool) {
-        while let Some(answer) = self.calls.take_answer(Some(self.scene.action), is_ending, self.cluster) {
+        while let Some(mut answer) = self.calls.take_answer(Some(self.scene.action), is_ending, self.cluster) {
+            // The sentences about the commit have told its way.
+            if let Claim::Answered {
+                detour: detour @ Some(Detour::InTime(_) | Detour::Survived),
+                ..
+            } = &mut answer
+                && self.told(&|told| matches!(told, Claim::Commits { .. })) > 0
+            {
+                *detour = None;
+            }
             self.tell(Rank::Answer, answer);
         }
     }

@@ -238,7 +238,16 @@ impl Calls {
     }
 
     /// Returns the statements about a node that drops its entries from `from` to `last`: one for each call among them, or else a general one.
-    pub(super) fn overwritten(&self, node: NodeId, term: Term, from: LogIndex, last: LogIndex) -> Vec<Claim> {
+    pub(super) fn overwritten(
+        &self,
+        node: NodeId,
+        term: Term,
+        from: LogIndex,
+        last: LogIndex,
+        rules: Rules,
+    ) -> Vec<Claim> {
+        // Without this rule, the node can keep the later entries.
+        let last = if rules.drop_tail_on_conflict { last } else { from };
         let of_call = |call: &Call| match (&call.operation, call.entry?) {
             (Operation::Write(write), (own, index)) if own == term && (from..=last).contains(&index) => {
                 Some(Claim::Overwrites {
@@ -250,10 +259,10 @@ impl Calls {
             _ => None,
         };
         let claims: Vec<Claim> = self.open.iter().filter_map(of_call).collect();
-        if claims.is_empty() {
-            vec![Claim::Drops { node, index: from }]
-        } else {
-            claims
+        match (claims.is_empty(), rules.drop_tail_on_conflict) {
+            (true, true) => vec![Claim::Drops { node, index: from }],
+            (true, false) => vec![Claim::Replaces { node, index: from }],
+            (false, _) => claims,
         }
     }
 

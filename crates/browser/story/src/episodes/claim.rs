@@ -1,6 +1,6 @@
 //! What a sentence of the story can claim, as data.
 
-use ftqueue::{Answer, Operation, QueueId, Write};
+use ftqueue::{Answer, Operation, QueueError, QueueId, Write};
 use node::client::Failure;
 use node::protocol::MessageAction;
 use raft_core::{LogIndex, NodeId, Standing, Term};
@@ -57,7 +57,7 @@ pub enum Claim {
     Wiped { nodes: Vec<NodeId> },
     /// These nodes are paused, or no longer.
     Paused { nodes: Vec<NodeId>, is_paused: bool },
-    /// These nodes, at least two, were started.
+    /// These nodes were started.
     Start { nodes: Vec<NodeId> },
     /// The node has booted, with entries from its disk or without any.
     Back { node: NodeId, has_log: bool },
@@ -69,6 +69,12 @@ pub enum Claim {
     Split { sides: usize },
     /// The members are on several sides. Only `count` of `all` voters work on that of the leader.
     LeaderSplitOff { leader: NodeId, count: usize, all: usize },
+    /// The links from these nodes to those are cut, and the opposite directions are not.
+    OneWay { from: Vec<NodeId>, to: Vec<NodeId> },
+    /// These are the only members with which the node exchanges messages.
+    LinkedOnly { node: NodeId, peers: Vec<NodeId> },
+    /// Both directions of this link were repaired, or the one that was cut. Other links stay cut.
+    Mended { one: NodeId, other: NodeId },
     /// The person has changed the fate of a message.
     Altered {
         from: NodeId,
@@ -97,13 +103,17 @@ pub enum Claim {
     },
     /// The node becomes a candidate in a term that already has one.
     Competes { node: NodeId, term: Term },
+    /// The term `tied` has several candidates and no winner. Of the nodes in this term, this one is the first whose timer runs out.
+    BreaksTie { node: NodeId, tied: Term },
+    /// The timer of the leader was fired, and it sends to the other nodes.
+    Beats { leader: NodeId },
     /// A voter refuses a vote or a pre-vote.
     Refuses {
         voter: NodeId,
         candidate: NodeId,
         why: Objection,
     },
-    /// The node becomes leader. `votes` are its votes and all voters, if these are known and a majority. With
+    /// The node becomes leader. `votes` are its votes and all voters, if these are known and enough. With
     /// `is_retry`, an earlier term of this episode had a candidate, too. `unwon` is such a term that nobody has won.
     Wins {
         leader: NodeId,
@@ -138,6 +148,37 @@ pub enum Claim {
     Rejoins { node: NodeId },
     /// The node refuses an append, because its log ends before the previous entry. It lacks `index` and all later ones.
     LogEnds { node: NodeId, index: LogIndex },
+    /// The node refuses an append that follows `index`. `terms` are those of its own entry there and of the leader's, unless its log ends earlier.
+    Differs {
+        node: NodeId,
+        leader: NodeId,
+        index: LogIndex,
+        terms: Option<(Term, Term)>,
+    },
+    /// After a refusal, the leader will next send the node the entries after `index`.
+    GoesBack {
+        leader: NodeId,
+        node: NodeId,
+        index: LogIndex,
+    },
+    /// The node replaces the entry at `index` with the leader's. It may keep later ones, because a rule is off.
+    Replaces { node: NodeId, index: LogIndex },
+    /// The leader adds these entries of its term to its log.
+    Adds {
+        leader: NodeId,
+        first: LogIndex,
+        last: LogIndex,
+        term: Term,
+    },
+    /// The node has booted without the entries from `index` on, which it had before its crash.
+    Forgets { node: NodeId, index: LogIndex },
+    /// The node stores entries of the leader at these indexes.
+    Copies {
+        node: NodeId,
+        leader: NodeId,
+        first: LogIndex,
+        last: LogIndex,
+    },
     /// The node drops entries that conflict with the leader's, from `index` on.
     Drops { node: NodeId, index: LogIndex },
     /// The node drops such entries, and one of them has a write that waits for its answer, has just got it, or was committed.
@@ -176,6 +217,35 @@ pub enum Claim {
         index: LogIndex,
         copies: usize,
         all: usize,
+    },
+    /// Likewise, for an entry that is not the episode's own write. With `is_replaced`, another node has won a later term.
+    Commits {
+        leader: NodeId,
+        index: LogIndex,
+        write: Option<Write>,
+        copies: usize,
+        all: usize,
+        is_replaced: bool,
+    },
+    /// For that commit, the leader counts a node with which it exchanges no messages any more.
+    CountsAbsent {
+        leader: NodeId,
+        node: NodeId,
+        index: LogIndex,
+    },
+    /// The node leads a later term than the leader that commits `index`, and has the same entry there.
+    SuccessorHas { node: NodeId, index: LogIndex },
+    /// The write was committed at `index`, and the node has not applied it.
+    Unapplied {
+        node: NodeId,
+        index: LogIndex,
+        write: Write,
+    },
+    /// The node answers a read, although it has not applied a write to that queue which was committed before the read arrived.
+    ReadsStale {
+        node: NodeId,
+        operation: Operation,
+        result: Result<Answer, QueueError>,
     },
     /// The leader has the write at `index`, but exchanges messages with only `count` of `all` voters, itself included.
     CannotCommit {
@@ -298,15 +368,72 @@ pub enum Claim {
 }
 
 impl Claim {
+    /// Reports whether it tells one of several steps that lead to a turn. They need no place, and a reader in a hurry can miss them.
+    fn is_step(&self) -> bool {
+        use Claim as C;
+        self.walker().is_some()
+            || matches!(
+                self,
+                C::BreaksTie { .. }
+                    | C::Adds { .. }
+                    | C::Forgets { .. }
+                    | C::Copies { .. }
+                    | C::CountsAbsent { .. }
+                    | C::SuccessorHas { .. }
+                    | C::Unapplied { .. }
+            )
+    }
+
+    /// Returns the node through whose log a leader walks back, if it tells of that.
+    pub(crate) fn walker(&self) -> Option<NodeId> {
+        match *self {
+            Claim::Differs { node, .. } | Claim::GoesBack { node, .. } => Some(node),
+            _ => None,
+        }
+    }
+
+    /// Returns the index that the sentence is about, and the nodes in whose logs the picture marks it.
+    pub fn marked_entry(&self) -> Option<(LogIndex, [NodeId; 2])> {
+        use Claim as C;
+        match *self {
+            C::Differs {
+                node, leader, index, ..
+            }
+            | C::GoesBack { leader, node, index }
+            | C::CountsAbsent { leader, node, index }
+            | C::Copies {
+                node,
+                leader,
+                last: index,
+                ..
+            } => Some((index, [node, leader])),
+            C::Drops { node, index }
+            | C::Replaces { node, index }
+            | C::SuccessorHas { node, index }
+            | C::Adds {
+                leader: node,
+                last: index,
+                ..
+            }
+            | C::Commits {
+                leader: node, index, ..
+            } => Some((index, [node; 2])),
+            _ => None,
+        }
+    }
+
     /// Reports whether it tells of a failed candidacy or request, of dropped or protected entries or of an answer. These never give way when room is short.
     pub(crate) fn is_surprise(&self) -> bool {
         self.dropped_entry().is_some()
+            || self.is_step()
             || matches!(
                 self,
                 Claim::Competes { .. }
                     | Claim::Refuses { .. }
                     | Claim::Loses { .. }
                     | Claim::Protects { .. }
+                    | Claim::Commits { .. }
+                    | Claim::ReadsStale { .. }
                     | Claim::Declines { .. }
                     | Claim::Answered { .. }
                     | Claim::Abandoned { .. }
@@ -318,14 +445,16 @@ impl Claim {
         match self {
             Claim::Wins { .. } | Claim::Elected { .. } => true,
             Claim::Answered { detour, .. } => detour.is_some(),
-            _ => self.is_surprise(),
+            _ => self.is_surprise() && !self.is_step(),
         }
     }
 
     /// Returns the entry that a node drops, if it tells of that.
     pub(crate) fn dropped_entry(&self) -> Option<LogIndex> {
         match self {
-            Claim::Drops { index, .. } | Claim::Overwrites { index, .. } => Some(*index),
+            Claim::Drops { index, .. } | Claim::Replaces { index, .. } | Claim::Overwrites { index, .. } => {
+                Some(*index)
+            }
             _ => None,
         }
     }
@@ -340,7 +469,26 @@ impl Claim {
             | C::Start { nodes }
             | C::Loses { nodes }
             | C::CaughtUp { nodes, .. } => nodes.first().copied().filter(|_| nodes.len() == 1),
+            C::OneWay { from, to } => [to, from]
+                .into_iter()
+                .find(|nodes| nodes.len() == 1)
+                .map(|nodes| nodes[0]),
             C::Back { node, .. }
+            | C::LinkedOnly { node, .. }
+            | C::Mended { one: node, .. }
+            | C::BreaksTie { node, .. }
+            | C::Beats { leader: node }
+            | C::Differs { node, .. }
+            | C::GoesBack { leader: node, .. }
+            | C::Replaces { node, .. }
+            | C::Adds { leader: node, .. }
+            | C::Copies { node, .. }
+            | C::Forgets { node, .. }
+            | C::Commits { leader: node, .. }
+            | C::CountsAbsent { leader: node, .. }
+            | C::SuccessorHas { node, .. }
+            | C::Unapplied { node, .. }
+            | C::ReadsStale { node, .. }
             | C::CutOff { node, .. }
             | C::Altered { to: node, .. }
             | C::TimesOut { node, .. }

@@ -6,6 +6,7 @@ use raft_core::{Duration, Instant, LogIndex, Payload, Role, Timing};
 
 use super::Sentence;
 use super::claim::Claim;
+use super::commits::{confirmed_by, will_commit};
 use super::ledger::{LeaderFinding, write_id};
 use super::scene::{Rank, Telling};
 use super::wording::NAMED_MAX;
@@ -33,6 +34,10 @@ impl<'a> Telling<'a> {
     /// Tells the last sentences if the episode is over, and reports whether it is.
     pub(super) fn end(&mut self) -> bool {
         let cluster = self.cluster;
+        // The next step can come at any time.
+        if self.is_stepwise() {
+            return false;
+        }
         let last = self.episode.sentences.iter().map(|sentence| sentence.at).max();
         let turn = match self.calls.of(self.scene.action).map(|call| call.client) {
             Some(Some((_, begun))) => Some(begun),
@@ -58,6 +63,20 @@ impl<'a> Telling<'a> {
         if let Some(shortage) = shortage(cluster) {
             if self.may_serve_call() {
                 return false;
+            }
+            if !gives_up && cluster.nodes().any(|node| will_commit(cluster, node)) {
+                self.scene.awaits_commit = true;
+                return false;
+            }
+            let mut sentences = self.episode.sentences.iter().filter(|_| self.scene.gesture.repairs);
+            if let Some(commit) = sentences.find(|told| matches!(told.claim, Claim::Commits { .. })) {
+                // The repair has let a leader finish its work, so the cluster has not waited. The client gets its answer a moment later.
+                let waits = self.calls.last_wait(cluster);
+                if waits.is_some() && self.now < commit.at + self.timing.heartbeat {
+                    return false;
+                }
+                waits.into_iter().for_each(|claim| self.tell(Rank::Last, claim));
+                return true;
             }
             if let Shortage::TooFew {
                 needed: needed @ 2..,
@@ -211,8 +230,15 @@ impl<'a> Telling<'a> {
         let is_deposed =
             |node: &&Node| node.role() == Some(Role::Leader) && !node.paused && node.term() < leader.term();
         if let Some(old) = cluster.nodes().find(is_deposed).filter(|_| self.needs_election()) {
-            let (node, reach) = (old.id, cluster.tally_for(old, &|node| may_follow(cluster, old, node)));
-            let is_harmless = !reach.is_enough();
+            let accepts = |node: &Node| {
+                may_follow(cluster, old, node)
+                    || (!cluster.rules.refuse_stale_append && cluster.are_linked(old.id, node.id))
+            };
+            // An earlier confirmation counts for ever, so the leader may need less than a majority within its reach.
+            let is_counted =
+                |node: &Node| !cluster.are_linked(old.id, node.id) && confirmed_by(old, node.id) > old.last_committed();
+            let (node, reach) = (old.id, cluster.tally_for(old, &accepts));
+            let is_harmless = !reach.is_enough() && !cluster.nodes().any(is_counted);
             self.tell(Rank::Detail, Claim::StillBelieves { node, is_harmless });
         }
         let meaning = self.meaning(leader, lagging);

@@ -1,15 +1,17 @@
 //! Chooses the events of nodes that the open episode tells.
 
 use ftqueue::Operation;
+use node::protocol::MessageSummary;
 use raft_core::{
     AppendRefusal, Configuration, Event, FollowReason, IgnoreReason, Instant, LeadershipEvent, MembershipEvent, NodeId,
-    Role, Standing, Term, VoteRefusal,
+    Role, Rules, Standing, Term, VoteRefusal,
 };
 
 use super::claim::{Claim, Objection};
 use super::scene::{Rank, Telling};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{has_unseen, reaches_majority, works};
+use crate::flights::Flight;
 use crate::journal::ToldAct;
 use crate::members::goals;
 use crate::quorum::Tally;
@@ -55,8 +57,11 @@ impl Telling<'_> {
                     );
                     self.draft_losers(*at, *id, *term);
                 }
+                self.draft_tie_break(*at, node, event, timed_out);
                 self.draft_election(*at, node, event, timed_out);
-                self.draft_return(*at, node, event);
+                if !self.draft_walk(*at, node, event) {
+                    self.draft_return(*at, node, event);
+                }
                 self.draft_request(*at, node, event);
             }
             if let Event::BecameLeader { term, .. } = event {
@@ -64,6 +69,60 @@ impl Telling<'_> {
             }
             self.follow_role(*id, event);
         }
+    }
+
+    /// Drafts that the fired timer of a leader only sends heartbeats.
+    pub(super) fn draft_heartbeats(&mut self) {
+        let ToldAct::FireTimer(id) = self.scene.gesture.first else {
+            return;
+        };
+        let is_beat = |flight: &&Flight| {
+            (flight.id.from == id && flight.sent >= self.scene.began)
+                && matches!(
+                    flight.summary,
+                    MessageSummary::Heartbeat { .. } | MessageSummary::Append { .. } | MessageSummary::Snapshot { .. }
+                )
+        };
+        if self.episode.sentences.is_empty()
+            && self.scene.leading.contains(&id)
+            && let Some(flight) = self.cluster.flights.between(self.scene.began, self.now).find(is_beat)
+        {
+            self.draft(flight.sent, flight.term(), Rank::Detail, 1, Claim::Beats { leader: id });
+        }
+    }
+
+    /// Drafts the first timeout in a term that has several candidates and no winner.
+    fn draft_tie_break(&mut self, at: Instant, node: &Node, event: &Event, timed_out: bool) {
+        let tied = match *event {
+            Event::BecameCandidate { term } => {
+                self.scene.candidacies.push(term);
+                Term(term.0.saturating_sub(1))
+            }
+            Event::BecamePreCandidate { term } => term,
+            _ => return,
+        };
+        if !timed_out || tied <= self.scene.retried || !self.scene.candidacies.contains(&tied) {
+            return;
+        }
+        self.scene.retried = tied;
+        let is_told = self.told(&|told| matches!(told, Claim::Competes { term, .. } if *term == tied)) > 0;
+        let is_random = self.timing.election_min < self.timing.election_max;
+        if is_told && is_random && self.scene.last_won < tied && !has_unseen(self.cluster) {
+            self.draft(at, tied, Rank::Detail, 1, Claim::BreaksTie { node: node.id, tied });
+        }
+    }
+
+    /// Reports whether more than half of the voters have accepted a leader in this episode. Without some rule, it needs fewer for a read.
+    fn is_accepted(&self, leader: &Node, at: Instant) -> bool {
+        let accepts = |id: NodeId| {
+            self.cluster.flights.between(self.scene.began, at).any(|flight| {
+                (flight.id.from, flight.to, flight.term()) == (id, leader.id, leader.term())
+                    && matches!(flight.summary, MessageSummary::Matched { .. })
+                    && (flight.arrives && flight.sent >= self.scene.began && flight.ends <= at)
+            })
+        };
+        let tally = |members| Tally::of(members, &|id| id == leader.id || accepts(id));
+        self.cluster.rules == Rules::default() || leader.status.iter().any(|own| tally(&own.configuration).is_enough())
     }
 
     fn follow_role(&mut self, id: NodeId, event: &Event) {
@@ -92,13 +151,17 @@ impl Telling<'_> {
                     self.draft_timeout(at, node, term, true);
                 } else if self.told(&|told| started_term(told) == Some(term)) > 0 {
                     self.draft(at, term, Rank::Detail, 1, Claim::Competes { node: id, term });
-                } else if reaches_majority(self.cluster, node) {
+                } else if reaches_majority(self.cluster, node)
+                    && self.told(&|told| breaks_tie(told) == Some((id, term))) == 0
+                {
+                    // The end of a tie stands for one candidacy.
+                    let limit = 2 - self.told(&|told| breaks_tie(told).is_some());
                     let after_pre_vote = !timed_out && self.scene.trying.contains(&id);
                     self.draft(
                         at,
                         term,
                         Rank::Detail,
-                        2,
+                        limit,
                         Claim::Stands {
                             node: id,
                             term,
@@ -154,7 +217,10 @@ impl Telling<'_> {
             Event::Leadership(LeadershipEvent::TransferStarted { to, .. }) => {
                 self.draft(at, node.term(), Rank::Detail, 1, Claim::HandsOver { from: id, to });
             }
-            Event::ReadConfirmed { .. } if matches!(self.scene.gesture.first, ToldAct::Call(Operation::Read(_))) => {
+            Event::ReadConfirmed { .. }
+                if matches!(self.scene.gesture.first, ToldAct::Call(Operation::Read(_)))
+                    && self.is_accepted(node, at) =>
+            {
                 self.draft(at, node.term(), Rank::Detail, 1, Claim::Confirmed { leader: id });
             }
             _ => {}
@@ -288,7 +354,7 @@ impl Telling<'_> {
                         index: from,
                         write,
                     }],
-                    None => self.calls.overwritten(id, our_term, from, last),
+                    None => self.calls.overwritten(id, our_term, from, last, self.cluster.rules),
                 };
                 for claim in claims {
                     // One node stands for all that drop the same entry.
@@ -327,7 +393,7 @@ impl Telling<'_> {
             && self.scene.leading.contains(&node.id)
             && let Some(request) = &self.request
             && let Some(&(named, _)) = goals(&request.body).first()
-            && let Some(claim) = change_step(node.id, named, configuration)
+            && let Some(claim) = change_step(node.id, named, configuration, self.cluster.rules)
         {
             self.draft(at, node.term(), Rank::Detail, 1, claim);
         }
@@ -355,23 +421,35 @@ fn started_term(claim: &Claim) -> Option<Term> {
     }
 }
 
+/// Returns the node that a statement lets end a tie, and the term that it will start.
+fn breaks_tie(claim: &Claim) -> Option<(NodeId, Term)> {
+    match *claim {
+        Claim::BreaksTie { node, tied } => Some((node, Term(tied.0 + 1))),
+        _ => None,
+    }
+}
+
 /// Returns what a new configuration of the leader means for the node that a change names.
-fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration) -> Option<Claim> {
+fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration, rules: Rules) -> Option<Claim> {
+    let needs_both = rules.full_majority && rules.commit_by_both_majorities && rules.elect_by_both_majorities;
     match (configuration.standing(node), configuration.goal(node)) {
-        _ if configuration.is_joint => Some(Claim::BothMajorities {
+        _ if configuration.is_joint => needs_both.then(|| Claim::BothMajorities {
             leader,
             old: configuration.voters().count(),
             new: configuration.next_voters().count(),
         }),
-        (Standing::Learner, Standing::Voter) => Some(Claim::Learns { leader, node }),
+        (Standing::Learner, Standing::Voter) => rules.catch_up_before_voting.then_some(Claim::Learns { leader, node }),
         (Standing::Voter, Standing::Learner | Standing::Outside) => Some(Claim::PlansLeave { leader, node }),
         _ => None,
     }
 }
 
-/// Returns the votes for a leader and the number of voters, if its present configuration is simple and they are a majority.
+/// Returns the votes for a leader and the number of voters, if its present configuration is simple and they are enough.
 fn counted_votes(leader: &Node, votes: &[NodeId]) -> Option<(usize, usize)> {
     let status = leader.status.as_ref()?;
-    let tally = Tally::of(&status.configuration, &|id| votes.contains(&id));
+    let tally = leader
+        .threshold
+        .count(&status.configuration, &|id| votes.contains(&id))
+        .weakest();
     (!status.configuration.is_joint && tally.is_enough()).then_some((tally.count, tally.all))
 }

@@ -20,7 +20,9 @@ pub(super) struct Gesture {
     /// The new settings.
     pub(super) settings: Vec<Setting>,
     /// The directions of links that were not cut before.
-    cuts: Vec<(NodeId, NodeId)>,
+    pub(super) cuts: Vec<(NodeId, NodeId)>,
+    /// The directions of links that are no longer cut.
+    pub(super) repaired: Vec<(NodeId, NodeId)>,
     /// Whether a link was repaired.
     pub(super) repairs: bool,
     /// Whether a link that it does not name is cut.
@@ -70,6 +72,7 @@ impl Gesture {
                 .first()
                 .and_then(|&(from, to)| [from, to].into_iter().find(is_isolated)),
             cuts,
+            repaired,
         }
     }
 

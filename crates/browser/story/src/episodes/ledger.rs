@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use ftqueue::{Command, Sequence, SessionId, Write};
 use raft_core::{Entry, Instant, LogIndex, Payload, Term};
 
+use super::commits::write_at;
 use crate::cluster::{Cluster, Node};
 
 /// The most writes that are remembered, and the most entries of a node that one call reads. A log loses its end first,
@@ -90,14 +91,25 @@ impl Ledger {
     /// overwrite such an entry.
     pub(super) fn committed_write(&self, index: LogIndex, term: Term, cluster: &Cluster) -> Option<Write> {
         let id = self.writes.get(&index)?;
-        let mut entries = cluster.nodes().filter_map(|node| node.entry(index));
-        match &entries
-            .find(|entry| entry.term == term && write_id(entry) == Some(*id))?
-            .payload
-        {
-            Payload::Command(Command::Write { write, .. }) => Some(write.clone()),
-            _ => None,
-        }
+        let has_it = |node: &&Node| {
+            node.entry(index)
+                .is_some_and(|entry| entry.term == term && write_id(entry) == Some(*id))
+        };
+        write_at(cluster.nodes().find(has_it)?, index).cloned()
+    }
+
+    /// Returns the committed writes for which `lacks` is true, if a log still has them.
+    pub(super) fn writes_lacked<'a>(
+        &self,
+        cluster: &'a Cluster,
+        lacks: &dyn Fn(LogIndex, WriteId) -> bool,
+    ) -> Vec<(LogIndex, WriteId, &'a Write)> {
+        let find = |(&index, &id): (&LogIndex, &WriteId)| {
+            let has_it = |node: &&Node| node.entry(index).and_then(write_id) == Some(id);
+            Some((index, id, write_at(cluster.nodes().find(has_it)?, index)?))
+        };
+        let lacked = self.writes.iter().filter(|(index, id)| lacks(**index, **id));
+        lacked.filter_map(find).collect()
     }
 
     /// Returns the first writes of which no running node shows that they are committed, and whether any write may be lost.

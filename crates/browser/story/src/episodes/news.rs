@@ -3,6 +3,7 @@
 use node::protocol::{MessageSummary, NodeEvent};
 use raft_core::{AppendRefusal, Duration, Event, FollowReason, IgnoreReason, Instant, LogIndex, NodeId, Term, Timing};
 
+use super::stale_reads::StaleReads;
 use super::waits::is_refusal;
 
 /// The most events of each kind that are kept. Further ones go untold.
@@ -11,7 +12,7 @@ const EVENTS_MAX: usize = 1024;
 const TIMEOUTS_OF_ELECTION: u64 = 3;
 
 /// A leader sends or commits the entries from `first` to `last`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Step {
     pub(super) at: Instant,
     pub(super) leader: NodeId,
@@ -41,6 +42,9 @@ pub(super) struct News {
     events: Vec<(Instant, NodeId, Event)>,
     /// What leaders have done with entries since the last action, or since the election that is not told yet.
     pub(super) steps: Vec<Step>,
+    /// The commits of leaders since the last update.
+    pub(super) commits: Vec<Step>,
+    pub(super) reads: StaleReads,
     /// When a node has sent the client to a leader, with these two.
     pub(super) redirections: Vec<(Instant, NodeId, NodeId)>,
     /// Whether `events` has an election that was won.
@@ -55,29 +59,31 @@ impl News {
                 summary: MessageSummary::Append { first, last, .. },
                 ..
             } if is_open => (*first, *last, &[][..]),
-            NodeEvent::Raft(Event::CommitAdvanced { from, to, copies })
-                if !copies.is_empty() && (is_open || self.has_winner) =>
-            {
+            NodeEvent::Raft(Event::CommitAdvanced { from, to, copies }) if !copies.is_empty() => {
                 (from.next(), *to, &copies[..])
             }
             NodeEvent::Raft(event) => return self.add_event(node, at, event, is_open),
             _ => return,
         };
-        if self.steps.len() < EVENTS_MAX {
-            self.steps.push(Step {
-                at,
-                leader: node,
-                first,
-                last,
-                copies: copies.to_vec(),
-            });
+        let step = Step {
+            at,
+            leader: node,
+            first,
+            last,
+            copies: copies.to_vec(),
+        };
+        if !copies.is_empty() && self.commits.len() < EVENTS_MAX {
+            self.commits.push(step.clone());
+        }
+        if (is_open || self.has_winner) && self.steps.len() < EVENTS_MAX {
+            self.steps.push(step);
         }
     }
 
     fn add_event(&mut self, node: NodeId, at: Instant, event: &Event, is_open: bool) {
         let is_needed = match event {
             Event::BecameLeader { .. } | Event::BecameCandidate { .. } | Event::ElectionTimedOut { .. } => true,
-            _ if is_loss(event) => true,
+            _ if is_loss(event) || is_walk(event) => true,
             Event::BecameFollower { .. }
             | Event::BecamePreCandidate { .. }
             | Event::VoteRefused { .. }
@@ -115,16 +121,18 @@ impl News {
         std::mem::take(&mut self.events)
     }
 
-    /// Removes the events in which a leader resigns because no majority answers, a node drops entries, or a request fails. Returns them.
+    /// Removes the events in which a leader resigns because no majority answers, logs conflict, or a request fails. Returns them.
     pub(super) fn take_losses(&mut self) -> Vec<(Instant, NodeId, Event)> {
-        self.events.extract_if(.., |(.., event)| is_loss(event)).collect()
+        self.events
+            .extract_if(.., |(.., event)| is_loss(event) || is_walk(event))
+            .collect()
     }
 
     /// Reports whether a further event may get an episode of its own.
     pub(super) fn has_more(&self) -> bool {
         self.events
             .iter()
-            .any(|(.., event)| is_loss(event) || matches!(event, Event::BecameLeader { .. }))
+            .any(|(.., event)| is_loss(event) || is_walk(event) || matches!(event, Event::BecameLeader { .. }))
     }
 
     /// Returns the next election whose winner has committed an entry, or has led for the time `wait`.
@@ -166,6 +174,17 @@ impl News {
             ended,
         })
     }
+}
+
+fn is_walk(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::Backtracked { .. }
+            | Event::AppendRefused {
+                reason: AppendRefusal::Mismatch { .. },
+                ..
+            }
+    )
 }
 
 fn is_loss(event: &Event) -> bool {

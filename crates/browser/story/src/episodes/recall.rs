@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::Story;
 use super::ledger::WriteId;
 use super::load::LoadCount;
+use super::stale_reads::EndangeredRead;
 use super::waits::{Request, Waits};
 use crate::cluster::Cluster;
 use crate::journal::ActionId;
@@ -37,6 +38,8 @@ enum Unfinished {
         /// The calls of a load that have ended earlier, and that this episode sums up.
         untold_load: LoadCount,
     },
+    /// The fields of `More`, and the reads that may get a stale answer.
+    WithReads(Option<Request>, Waits, bool, LoadCount, Vec<EndangeredRead>),
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -69,7 +72,7 @@ impl Recall {
         let (request, mut waits) = match self.unfinished.clone() {
             Unfinished::Nothing => (None, Waits::default()),
             Unfinished::Request(request) => (Some(request), Waits::default()),
-            Unfinished::More { request, waits, .. } => (request, waits),
+            Unfinished::More { request, waits, .. } | Unfinished::WithReads(request, waits, ..) => (request, waits),
         };
         if let Some(request) = request {
             waits.add_request(request);
@@ -106,6 +109,11 @@ impl Story {
 
     fn unfinished(&self, untold_load: LoadCount) -> Unfinished {
         let request = self.request.clone();
+        let reads = self.news.reads.recall();
+        if !reads.is_empty() {
+            let waits = self.waits.clone();
+            return Unfinished::WithReads(request, waits, self.load_total.is_some(), untold_load, reads);
+        }
         if self.waits == Waits::default() && self.load_total.is_none() && untold_load == LoadCount::default() {
             return request.map_or(Unfinished::Nothing, Unfinished::Request);
         }
@@ -132,12 +140,16 @@ impl Story {
                 waits,
                 follows_load,
                 untold_load,
-            } => {
+            }
+            | Unfinished::WithReads(request, waits, follows_load, untold_load, _) => {
                 self.request = request;
                 self.waits = waits;
                 self.new_load = untold_load;
                 self.load_total = follows_load.then(LoadCount::default);
             }
+        }
+        if let Unfinished::WithReads(.., reads) = &recall.unfinished {
+            self.news.reads.waiting.clone_from(reads);
         }
         self.said = recall.said;
         self.remembered_at = Some(now);

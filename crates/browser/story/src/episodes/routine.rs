@@ -4,7 +4,7 @@ use ftqueue::{Operation, Write};
 use serde::{Deserialize, Serialize};
 
 use super::gesture::Gesture;
-use super::scene::cut_links;
+use super::links::cut_links;
 use super::{Claim, Episode, Story};
 use crate::cluster::Cluster;
 use crate::diagnosis::steady_leader;

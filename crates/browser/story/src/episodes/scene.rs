@@ -7,11 +7,13 @@ use super::calls::Calls;
 use super::claim::Claim;
 use super::gesture::Gesture;
 use super::ledger::Ledger;
+use super::links::changed_links;
 use super::news::News;
+use super::single_steps::{LogEnds, log_ends};
 use super::waits::{Request, Waits};
 use super::{Episode, SENTENCES_MAX, Sentence};
 use crate::cluster::{Cluster, Node};
-use crate::diagnosis::{follows, is_reached, steady_leader, strength, works};
+use crate::diagnosis::{follows, is_reached, steady_leader, works};
 use crate::journal::{ActionId, QueueName, Setting, ToldAct};
 use crate::members::longest_timeout;
 
@@ -53,6 +55,16 @@ pub(super) struct Scene {
     pub(super) has_lacked_data: bool,
     /// The term of the steady leader, and the index that all nodes within its reach must have before the episode ends.
     pub(super) goal: Option<(Term, LogIndex)>,
+    /// The term of each candidacy.
+    pub(super) candidacies: Vec<Term>,
+    /// The latest term in which a timer has run out.
+    pub(super) retried: Term,
+    /// The nodes that have refused an append.
+    pub(super) refusers: Vec<NodeId>,
+    /// Whether the episode has stayed open for the commit of a leader that reaches no majority.
+    pub(super) awaits_commit: bool,
+    /// The logs at the last update. Only a run of single steps keeps them current.
+    pub(super) log_ends: LogEnds,
 }
 
 impl Scene {
@@ -87,6 +99,11 @@ impl Scene {
             last_won: cluster.nodes().map(Node::last_term).max().unwrap_or_default(),
             has_lacked_data: false,
             goal: None,
+            candidacies: Vec::new(),
+            retried: Term(0),
+            refusers: Vec::new(),
+            awaits_commit: false,
+            log_ends: log_ends(cluster),
         }
     }
 }
@@ -127,7 +144,13 @@ impl Telling<'_> {
         if !std::mem::replace(&mut self.scene.is_opened, true) {
             self.open();
         }
+        self.draft_heartbeats();
         self.draft_events();
+        self.draft_entries();
+        self.draft_commits();
+        for claim in self.news.reads.find(self.cluster) {
+            self.draft(self.now, self.cluster.term(), Rank::Turn, 1, claim);
+        }
         self.draft_call();
         for (at, term, rank, claim) in std::mem::take(&mut self.drafts) {
             self.tell_at(at, term, rank, claim);
@@ -149,10 +172,21 @@ impl Telling<'_> {
         let claim = match self.calls.wait_of(self.scene.action, self.cluster) {
             Some(in_line @ Claim::InLine { .. }) => in_line,
             Some(waits) if self.told(&is_about_action) == 0 => waits,
-            None if self.episode.sentences.is_empty() => Claim::Pending,
+            None if self.episode.sentences.is_empty() => self.bare_action(),
             _ => return,
         };
         self.tell(Rank::Last, claim);
+    }
+
+    /// Returns the statement about an action that has had no effect yet.
+    fn bare_action(&self) -> Claim {
+        let (gesture, cluster) = (&self.scene.gesture, self.cluster);
+        let nodes = gesture.nodes.clone();
+        let runs = !nodes.is_empty() && nodes.iter().all(|id| cluster.node(*id).is_some_and(Node::runs));
+        match gesture.first {
+            ToldAct::Start(_) if runs => Claim::Start { nodes },
+            _ => Claim::Pending,
+        }
     }
 
     /// Tells what the actions have done, as far as the cluster confirms it.
@@ -180,12 +214,9 @@ impl Telling<'_> {
                 to,
                 action,
             }),
-            ToldAct::Link { .. } => Some(match gesture.isolated {
-                Some(node) => Claim::CutOff {
-                    node,
-                    led: Some(node) == leader,
-                },
-                None => state_of_links(cluster),
+            ToldAct::Link { .. } => gesture.isolated.map(|node| Claim::CutOff {
+                node,
+                led: Some(node) == leader,
             }),
             ToldAct::Call(ref operation @ ftqueue::Operation::Read(_)) => Some(Claim::OnlyReads {
                 operation: operation.clone(),
@@ -199,6 +230,10 @@ impl Telling<'_> {
             | ToldAct::FireTimer(_)
             | ToldAct::Set(_)
             | ToldAct::GiveUp => None,
+        };
+        let claims = match (claim, &gesture.first) {
+            (None, ToldAct::Link { .. }) => changed_links(gesture, cluster),
+            (claim, _) => Vec::from_iter(claim),
         };
         let began = self.scene.began;
         match (&gesture.first, leader) {
@@ -224,7 +259,7 @@ impl Telling<'_> {
             _ => {}
         }
         let at = began;
-        if let Some(claim) = claim {
+        for claim in claims {
             let term = self.scene.leader.map_or(cluster.term(), |(_, term)| term);
             self.tell_at(at, term, Rank::Turn, claim);
         }
@@ -306,6 +341,7 @@ impl Telling<'_> {
         if (claim.is_surprise() || wins(&claim) || rank == Rank::Last || self.has_room(rank)) && !is_late {
             self.waits.note(&claim);
             self.episode.sentences.push(Sentence { at, term, claim });
+            self.episode.note_cost(self.cluster);
         }
     }
 }
@@ -316,33 +352,4 @@ pub fn keeps_log(node: &Node) -> bool {
         node.storage,
         Some(Storage::Opfs | Storage::Process { in_memory: false, .. })
     )
-}
-
-/// Returns the statement about the sides of a cut, or else about single links.
-fn state_of_links(cluster: &Cluster) -> Claim {
-    let sides = cluster.sides();
-    let leader = cluster.leader().map(|leader| leader.id);
-    let own = sides
-        .iter()
-        .find(|side| leader.is_some_and(|id| side.nodes.contains(&id)));
-    match leader.zip(own.map(|side| strength(cluster, &side.nodes))) {
-        Some((leader, voters)) if !voters.is_enough() => Claim::LeaderSplitOff {
-            leader,
-            count: voters.count,
-            all: voters.all,
-        },
-        _ if sides.is_empty() => Claim::Links {
-            cut: cut_links(cluster),
-        },
-        _ => Claim::Split { sides: sides.len() },
-    }
-}
-
-/// Counts the links between members of which a direction is cut.
-pub(super) fn cut_links(cluster: &Cluster) -> usize {
-    let cut_to_later = |one: &Node| {
-        let later = cluster.members_only().filter(|other| other.id > one.id);
-        later.filter(|other| !cluster.are_linked(one.id, other.id)).count()
-    };
-    cluster.members_only().map(cut_to_later).sum()
 }

@@ -5,7 +5,8 @@ use node::protocol::{AdminRequest, MessageId, WORKERS_MAX};
 use raft_core::{Feature, Features, NodeId, Role, Standing};
 
 use super::gesture::Gesture;
-use super::scene::{cut_links, keeps_log};
+use super::links::cut_links;
+use super::scene::keeps_log;
 use crate::cluster::{Cluster, Node, RunState, Side};
 use crate::diagnosis::{Shortage, is_starting, shortage, strength, works};
 use crate::journal::ToldAct;

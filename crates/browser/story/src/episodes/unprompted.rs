@@ -1,12 +1,15 @@
-//! Tells what happens while no episode is open: elections, dropped entries, late answers and endings, a load, and the need for a recovery.
+//! Tells what happens while no episode is open: elections, conflicting logs, late commits, stale reads, late answers and endings, a load, and the need for a recovery.
 
 use node::client::Failure;
-use raft_core::{Duration, Event, Instant, Term};
+use raft_core::{Duration, Event, Instant, NodeId, Rules, Term};
 
+use super::calls::Call;
 use super::claim::Claim;
+use super::commits::commit_claims;
 use super::events::losers;
 use super::news::Election;
 use super::waits::Request;
+use super::walk_back::next_step;
 use super::{Recall, Sentence, Story, ending};
 use crate::cluster::Cluster;
 
@@ -23,12 +26,27 @@ impl Story {
         } else {
             self.timing.election_min
         };
-        self.tell_elections(now, wait, cluster);
+        let mut stale_read = self.news.reads.find(cluster);
+        if stale_read.last().is_some_and(|read| self.has_just_told(read)) {
+            stale_read.clear();
+        }
+        let commit = self.take_late_commit(cluster);
+        // These speak of the present logs, so they cannot wait for the end of an election.
+        let is_urgent = !stale_read.is_empty() || !commit.is_empty();
+        self.tell_elections(now, if is_urgent { Duration(0) } else { wait }, cluster);
         // An election is told when its winner has committed. Later events must be told after it.
         if self.news.has_winner {
             return;
         }
         self.tell_losses(cluster);
+        for (title, claims) in [("late commit", commit), ("stale read", stale_read)] {
+            if !claims.is_empty() {
+                self.add_closed(now, title, "", self.recall(cluster));
+            }
+            claims
+                .into_iter()
+                .for_each(|claim| self.add_sentence(now, cluster.term(), claim));
+        }
         if may_end && let Some(request) = self.request.take_if(|open| open.is_fulfilled(cluster)) {
             self.waits.add_request(request);
         }
@@ -63,6 +81,46 @@ impl Story {
         {
             self.add_closed(now, "data is lost", "", self.recall(cluster));
             self.add_sentence(now, cluster.term(), claim);
+        }
+    }
+
+    /// Reports whether the last episode has a sentence of this kind about the same node.
+    fn has_just_told(&self, claim: &Claim) -> bool {
+        let kind = |claim: &Claim| (std::mem::discriminant(claim), claim.actor());
+        let mut told = self.episodes.last().into_iter().flat_map(|last| &last.sentences);
+        told.any(|told| kind(&told.claim) == kind(claim))
+    }
+
+    /// Returns the statements about the first commit of a replaced leader since the last update.
+    fn take_late_commit(&mut self, cluster: &Cluster) -> Vec<Claim> {
+        let steps = std::mem::take(&mut self.news.commits);
+        let mut all = steps.iter().filter_map(|step| {
+            // Without some rule, such a leader can commit a whole load.
+            let is_called = |call: &Call| {
+                call.entry
+                    .is_some_and(|(_, index)| (step.first..=step.last).contains(&index))
+            };
+            let leader = cluster.node(step.leader)?;
+            (cluster.rules == Rules::default() || self.calls.open.iter().any(is_called))
+                .then(|| commit_claims(cluster, leader, step, false))
+        });
+        all.find(|claims| !claims.is_empty()).unwrap_or_default()
+    }
+
+    /// Tells the step of a leader's walk back, if the event is one. All steps of a walk share an episode.
+    fn tell_walk(&mut self, at: Instant, node: NodeId, event: &Event, recall: Recall, cluster: &Cluster) {
+        let last = self.episodes.last().filter(|last| last.author.is_none());
+        let told = last
+            .into_iter()
+            .flat_map(|last| &last.sentences)
+            .map(|told| &told.claim);
+        let steps = Vec::from_iter(told.filter(|claim| claim.walker().is_some()));
+        if let Some(claim) = next_step(&steps, true, node, event, cluster) {
+            if steps.is_empty() {
+                self.add_closed(at, "logs differ", "", recall);
+            }
+            self.has_changed = true;
+            self.add_sentence(at, cluster.term(), claim);
         }
     }
 
@@ -103,6 +161,9 @@ impl Story {
         };
         self.add_closed(won.began, &format!("{leader} is elected"), "", self.recall(cluster));
         self.add_sentence(won.at, term, Claim::Elected { leader, term, is_alone });
+        if let Some(last) = self.episodes.last_mut() {
+            last.note_cost(cluster);
+        }
         if !nodes.is_empty() {
             self.add_sentence(won.at, term, Claim::Loses { nodes });
         }
@@ -141,11 +202,11 @@ impl Story {
                     && !self.said.dropped.is_some_and(|told| (from..=last).contains(&told)) =>
                 {
                     self.add_closed(at, "entries replaced", "", recall);
-                    for claim in self.calls.overwritten(node, our_term, from, last) {
+                    for claim in self.calls.overwritten(node, our_term, from, last, cluster.rules) {
                         self.add_sentence(at, cluster.term(), claim);
                     }
                 }
-                _ => {}
+                _ => self.tell_walk(at, node, &event, recall, cluster),
             }
         }
     }

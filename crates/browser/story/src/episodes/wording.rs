@@ -1,5 +1,7 @@
 //! The English text of each claim: at most 16 words, and no brackets. The glossary explains the words of Raft.
 
+mod settings;
+
 use std::fmt;
 
 use ftqueue::{Answer, Operation, QueueError, Read, Write};
@@ -9,7 +11,6 @@ use raft_core::{NodeId, Standing};
 
 use super::claim::{Caller, Claim, Detour, Objection};
 use crate::diagnosis::Shortage;
-use crate::journal::Setting;
 
 /// The most items or nodes that a sentence lists.
 pub(crate) const NAMED_MAX: usize = 3;
@@ -39,6 +40,7 @@ fn text(claim: &Claim) -> String {
             (_, true) => format!("{} are paused.", named(nodes)),
             (_, false) => format!("{} go on where they stopped.", named(nodes)),
         },
+        C::Start { nodes } if nodes.len() == 1 => format!("{} is starting.", named(nodes)),
         C::Start { nodes } => format!("{} are starting.", named(nodes)),
         C::Back { node, has_log: true } => format!("{node} is back. It has read its log from its disk."),
         C::Back { node, has_log: false } => format!("{node} starts with an empty log."),
@@ -51,6 +53,18 @@ fn text(claim: &Claim) -> String {
         C::LeaderSplitOff { leader, count, all } => {
             format!("The network is cut. {leader} leads, but its side has only {count} of {all} nodes.")
         }
+        C::OneWay { from, to } if from.len() > 1 && to.len() > 1 => {
+            format!("One direction is cut: from {} to {}.", named(from), named(to))
+        }
+        C::OneWay { from, to } => {
+            format!(
+                "Messages from {} to {} get lost. The reverse still works.",
+                named(from),
+                named(to)
+            )
+        }
+        C::LinkedOnly { node, peers } => format!("{node} now exchanges messages only with {}.", named(peers)),
+        C::Mended { one, other } => format!("{one} and {other} can reach each other again."),
         C::Altered { from, to, action } => match action {
             MessageAction::Drop => format!("This message from {from} never reaches {to}."),
             MessageAction::Hold => format!("This message from {from} to {to} waits until it is released."),
@@ -63,7 +77,7 @@ fn text(claim: &Claim) -> String {
             [node] => format!("{node} wanted to lead, too, but has lost."),
             _ => format!("{} wanted to lead, too, but have lost.", named(nodes)),
         },
-        C::Set(setting) => new_values(*setting),
+        C::Set(setting) => settings::new_values(*setting),
 
         C::TimesOut {
             node,
@@ -93,6 +107,8 @@ fn text(claim: &Claim) -> String {
         } => format!("{node} wins the pre-vote, starts term {} and asks for votes.", term.0),
         C::Stands { node, term, .. } => format!("{node} starts term {} and asks for votes.", term.0),
         C::Competes { node, .. } => format!("{node} asks for votes in the same term, so the votes may split."),
+        C::BreaksTie { node, .. } => format!("Nobody has won yet. Timeouts are random, and {node}’s runs out first."),
+        C::Beats { leader } => format!("{leader} leads, so its timer only sends heartbeats."),
         C::Refuses { voter, candidate, why } => match why {
             Objection::HearsLeader => format!("{voter} says no to {candidate}: it has just heard from the leader."),
             Objection::NewerLog => format!("{voter} says no to {candidate}: its own log is newer."),
@@ -139,6 +155,44 @@ fn text(claim: &Claim) -> String {
         C::Follows { node, leader } => format!("{node} hears from {leader}, and follows it as the leader."),
         C::Rejoins { node } => format!("Until it has caught up, {node} is only a learner."),
         C::LogEnds { node, .. } => format!("{node} answers where its log ends. So the leader finds the gap."),
+        C::Differs { node, index, terms, .. } => match terms {
+            Some((own, other)) => {
+                format!("{node} refuses: its entry {index} is from {own}, the leader’s from {other}.")
+            }
+            None => format!("{node} refuses: the leader compares entry {index}, but this log ends earlier."),
+        },
+        C::GoesBack { leader, node, index } => match index.0 {
+            0 => format!("{leader} goes back to the start, and sends {node} its log from there."),
+            _ => format!("{leader} goes back, and next compares entry {index} with {node}."),
+        },
+        C::Replaces { node, index } => {
+            format!("{node} replaces entry {index}, because the leader has another entry there.")
+        }
+        C::Adds {
+            leader,
+            first,
+            last,
+            term,
+        } if first == last => format!("{leader} adds entry {first} to its log, in {term}."),
+        C::Adds {
+            leader,
+            first,
+            last,
+            term,
+        } => format!("{leader} adds entries {first} to {last} to its log, in {term}."),
+        C::Copies {
+            node,
+            leader,
+            first,
+            last,
+        } if first == last => format!("{node} gets its entry {first} from {leader}."),
+        C::Copies {
+            node,
+            leader,
+            first,
+            last,
+        } => format!("{node} gets its entries {first} to {last} from {leader}."),
+        C::Forgets { node, index } => format!("{node} no longer has entry {index}, because that was not on its disk."),
         C::Drops { node, .. } => {
             format!("{node} drops the end of its log, because the leader has other entries there.")
         }
@@ -171,8 +225,44 @@ fn text(claim: &Claim) -> String {
             }
         }
         C::Committed { all: 1, .. } => "No other node votes, so the entry is committed.".to_owned(),
+        C::Committed { copies, all, .. } if 2 * copies <= *all => {
+            format!("It is committed with only {copies} of {all} nodes, because a rule is off.")
+        }
         C::Committed { copies, all, .. } => {
             format!("A majority, {copies} of {all}, has confirmed it. It is committed.")
+        }
+        C::Commits {
+            leader,
+            index,
+            write,
+            copies,
+            all,
+            is_replaced,
+        } => {
+            let what = write.as_ref().map_or_else(|| format!("entry {index}"), subject);
+            if *is_replaced {
+                format!("{leader} has been replaced, but still commits {what}: it counts {copies} of {all} copies.")
+            } else {
+                format!("{leader} commits {what}: it counts {copies} of {all} copies.")
+            }
+        }
+        C::CountsAbsent { leader, node, .. } => {
+            format!("{leader} no longer reaches {node}, but its earlier confirmation still counts.")
+        }
+        C::SuccessorHas { node, .. } => format!("The newer leader, {node}, has this entry, too."),
+        C::Unapplied { node, write, .. } => {
+            format!(
+                "“{}” is committed, but {node} has not applied it.",
+                name(&Operation::Write(write.clone()))
+            )
+        }
+        C::ReadsStale {
+            node,
+            operation,
+            result,
+        } => {
+            let answer = result.map_or_else(|error| error.to_string(), |answer| answer.to_string());
+            format!("{node} answers “{}” from its outdated copy: {answer}.", name(operation))
         }
         C::CannotCommit {
             leader,
@@ -399,36 +489,6 @@ fn text(claim: &Claim) -> String {
                 (Some(node), None) => format!("On {node}, the run violates the guarantee “{guarantee}”."),
                 (None, _) => format!("The run violates the guarantee “{guarantee}”."),
             }
-        }
-    }
-}
-
-fn new_values(setting: Setting) -> String {
-    match setting {
-        Setting::Rules { off: 0 } => "The nodes follow all rules of Raft again.".to_owned(),
-        Setting::Rules { off: 1 } => "The nodes now do without one rule of Raft.".to_owned(),
-        Setting::Rules { off } => format!("The nodes now do without {off} rules of Raft."),
-        Setting::Extensions => "The nodes use the new setting at once.".to_owned(),
-        Setting::Network {
-            delay_ms: (least, most),
-            loss_percent,
-        } => {
-            let delay = if least == most {
-                format!("Messages now take {least} ms.")
-            } else {
-                format!("Messages now take {least} to {most} ms.")
-            };
-            if loss_percent == 0 {
-                return delay;
-            }
-            let loss = format!("About {loss_percent} % of them get lost.");
-            format!("{delay} {loss}")
-        }
-        Setting::Timers {
-            timeout_ms: (least, most),
-            heartbeat_ms,
-        } => {
-            format!("The timeout is now {least} to {most} ms. Heartbeats leave every {heartbeat_ms} ms.")
         }
     }
 }

@@ -166,7 +166,7 @@ impl Teller {
         for (then, event) in &report.events {
             // A busy node reports several steps at once, but its replay reports each.
             let at = if is_step_of_entry(event) { now.min(*then) } else { now };
-            self.story.observe(id, at, event);
+            self.story.observe(id, at, event, &self.cluster);
             match event {
                 NodeEvent::Sent { message, summary, .. } if self.story.has_open_episode() || Lanes::elects(summary) => {
                     sent.push(*message)

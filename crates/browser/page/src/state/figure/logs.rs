@@ -1,10 +1,10 @@
 //! Draws the table of the logs into a figure, with the marks of the stage.
 
-use raft_core::{NodeId, Role};
+use raft_core::{LogIndex, NodeId, Role};
 use story::cluster::{Cluster, Node};
 
 use super::{Colour, Figure, Translate};
-use crate::state::stage::log_table::{Cell, Content, Detail, log_table};
+use crate::state::stage::log_table::{Cell, Content, Detail, log_table_showing};
 
 /// The height of a row and of the line above the rows, and the widths of a node's number and of its state. In sizes of the font.
 const ROW: f64 = 1.8;
@@ -18,6 +18,8 @@ pub struct Logs<'a> {
     pub cluster: &'a Cluster,
     /// The node that the sentence is about.
     pub lit: Option<NodeId>,
+    /// The index that it is about, and the nodes whose entries there get a frame.
+    pub marked: Option<(LogIndex, [NodeId; 2])>,
     /// What the entries show.
     pub detail: Detail,
     /// The size of the font, in pixels.
@@ -52,7 +54,12 @@ impl Logs<'_> {
     pub fn draw(&self, figure: &mut Figure, (left, top): (f64, f64), width: f64, translate: Translate) {
         let em = self.em;
         let names = em * (NUMBER + STATE);
-        let table = log_table(self.cluster, ((width - names) / em * 10.0) as u32, self.detail);
+        let table = log_table_showing(
+            self.cluster,
+            ((width - names) / em * 10.0) as u32,
+            self.detail,
+            self.marked.map(|(index, _)| index),
+        );
         let pixels = |tenths: u32| f64::from(tenths) * em / 10.0;
         let first = left + names + pixels(table.fold_width);
         let (mut x, head) = (first, top + HEAD * em / 2.0);
@@ -95,6 +102,18 @@ impl Logs<'_> {
                 figure.add_text((left + names, y), em, Colour::Dim, format!("+{}", row.folded));
             }
             row.cells.iter().fold(first, |x, cell| {
+                if self
+                    .marked
+                    .is_some_and(|(index, nodes)| index == cell.index && nodes.contains(&row.id))
+                {
+                    let area = [
+                        x - 0.14 * em,
+                        y - 0.82 * em,
+                        pixels(cell.width - 3) + 0.28 * em,
+                        1.64 * em,
+                    ];
+                    figure.add_box(area, 0.4 * em, Colour::Ink, false);
+                }
                 self.draw_cell(figure, cell, (x, y), pixels(cell.width - 3));
                 x + pixels(cell.width)
             });

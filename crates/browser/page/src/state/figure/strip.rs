@@ -1,9 +1,9 @@
 //! The strip for a slide: one frame for each chosen sentence, with the logs and a caption.
 
 use raft_core::{LogIndex, NodeId, Term};
-use story::Claim;
 use story::cluster::{Cluster, Node};
 use story::requests::Still;
+use story::{Claim, headline};
 
 use super::logs::Logs;
 use super::{Colour, Figure, LETTER_WIDTH, Translate};
@@ -19,8 +19,8 @@ const GAP_PX: f64 = 36.0;
 const FONT_PX: f64 = 22.0;
 const LINE_PX: f64 = 29.0;
 
-/// Draws a strip.
-pub fn strip(frames: &[(Claim, Still)], detail: Detail, translate: Translate) -> Figure {
+/// Draws a strip. A frame without a sentence gets its instant and its headline.
+pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detail, translate: Translate) -> Figure {
     let are_short = frames
         .iter()
         .all(|(_, still)| still.cluster().nodes().all(|node| node.last_index().0 <= 5));
@@ -33,9 +33,11 @@ pub fn strip(frames: &[(Claim, Still)], detail: Detail, translate: Translate) ->
         let mut bottom = top;
         for (column, ((claim, still), letter)) in row.iter().zip(letters.by_ref()).enumerate() {
             let (left, cluster) = (GAP_PX + column as f64 * (frame_px + GAP_PX), still.cluster());
+            let claim: Option<Claim> = claim.clone().into();
             let logs = Logs {
                 cluster: &cluster,
-                lit: claim.actor(),
+                lit: claim.as_ref().and_then(Claim::actor),
+                marked: claim.as_ref().and_then(Claim::marked_entry),
                 detail,
                 em: FONT_PX,
             };
@@ -47,7 +49,10 @@ pub fn strip(frames: &[(Claim, Still)], detail: Detail, translate: Translate) ->
                 Colour::Ink,
                 format!("({letter})"),
             );
-            let mut sentences = vec![claim.to_string()];
+            let mut sentences = match claim {
+                Some(claim) => vec![claim.to_string()],
+                None => vec![format!("{}:", still.shown.at), format!("{}.", headline(&cluster))],
+            };
             if let Some(before) = before.as_ref().filter(|_| detail == Detail::Terms) {
                 sentences.extend(news(before, &cluster));
             }
@@ -173,8 +178,10 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
         .collect();
     let rank = |position: &usize| match frames[*position].0 {
         Claim::Violated { .. } | Claim::Lost { .. } | Claim::Overwrites { .. } | Claim::Drops { .. } => 0,
+        Claim::Replaces { .. } | Claim::ReadsStale { .. } | Claim::Commits { is_replaced: true, .. } => 0,
         Claim::Wins { .. } | Claim::CaughtUp { .. } | Claim::Done { .. } => 1,
         Claim::Links { .. } | Claim::Split { .. } | Claim::TimesOut { .. } => 3,
+        Claim::OneWay { .. } | Claim::LinkedOnly { .. } | Claim::Mended { .. } => 3,
         // These would say nothing about the logs.
         Claim::Pending | Claim::Set(_) | Claim::Unfinished | Claim::Cancelled | Claim::Altered { .. } => 4,
         _ => 2,

@@ -41,13 +41,16 @@ fn is_meant(sentence: &Sentence, flight: &Flight) -> bool {
             from == *leader && (first..=last).contains(index)
         }
         (C::HandsOver { from: leader, .. }, M::TimeoutNow { .. }) => from == *leader,
-        (C::LogEnds { node, .. }, M::Refused { .. }) => from == *node,
+        (C::LogEnds { node, .. } | C::Differs { node, .. }, M::Refused { .. }) => from == *node,
         _ if !has_arrived => false,
         (C::Refuses { voter, candidate, .. }, M::RequestVote { .. } | M::PreVote { .. }) => {
             (from, to) == (*candidate, *voter)
         }
         (C::Wins { leader, term, .. }, M::Vote { granted: true, .. }) => (to, flight.term()) == (*leader, *term),
-        (C::Committed { leader, index, .. }, M::Matched { match_index, .. }) => to == *leader && match_index >= *index,
+        (C::Committed { leader, index, .. } | C::Commits { leader, index, .. }, M::Matched { match_index, .. }) => {
+            to == *leader && match_index >= *index
+        }
+        (C::GoesBack { leader, node, .. }, M::Refused { .. }) => (from, to) == (*node, *leader),
         (C::Confirmed { leader }, M::Matched { .. }) => to == *leader,
         (
             C::StepsDown {
@@ -57,7 +60,7 @@ fn is_meant(sentence: &Sentence, flight: &Flight) -> bool {
             _,
         ) => (to, flight.term()) == (*node, *term),
         (C::Follows { node, leader }, M::Append { .. } | M::Heartbeat { .. }) => (from, to) == (*leader, *node),
-        (C::Drops { node, .. } | C::Overwrites { node, .. }, M::Append { .. })
+        (C::Drops { node, .. } | C::Copies { node, .. } | C::Overwrites { node, .. }, M::Append { .. })
         | (C::GetsSnapshot { node, .. }, M::Snapshot { done: true, .. }) => to == *node,
         (C::CaughtUp { nodes, .. }, M::Append { .. }) => nodes.contains(&to),
         _ => false,

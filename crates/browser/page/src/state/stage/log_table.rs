@@ -205,6 +205,15 @@ pub fn log_table(cluster: &Cluster, room: u32, detail: Detail) -> LogTable {
     log_table_until(cluster, room, detail, LogIndex(u64::MAX))
 }
 
+/// Like [`log_table`], but goes back to the entry that a sentence marks if that would be folded away.
+pub fn log_table_showing(cluster: &Cluster, room: u32, detail: Detail, marked: Option<LogIndex>) -> LogTable {
+    let table = log_table(cluster, room, detail);
+    match marked.filter(|index| table.rows.iter().any(|row| row.folded >= index.0.max(1))) {
+        Some(index) => log_table_until(cluster, room, detail, index),
+        None => table,
+    }
+}
+
 /// Returns the first and the last index that any log has.
 pub fn span(cluster: &Cluster) -> (LogIndex, LogIndex) {
     let nodes = || {

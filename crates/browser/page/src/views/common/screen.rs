@@ -177,6 +177,11 @@ impl Screen<'_> {
         }
     }
 
+    /// Returns the index that the sentence is about, and the nodes in whose logs it is marked.
+    pub(crate) fn marked_entry(&self) -> Option<(raft_core::LogIndex, [NodeId; 2])> {
+        self.page()?.shown_sentence()?.claim.marked_entry()
+    }
+
     /// Returns where the person stands, and what they wait for.
     pub(crate) fn viewpoint(&self) -> Viewpoint {
         match self.origin {

@@ -1,9 +1,10 @@
-//! The dialog *Picture*: a strip of the chosen sentences of the shown run, for a slide or for homework.
+//! The dialog *Picture*: a strip of the chosen sentences and instants of the shown run, for a slide or for homework.
 
 use js_sys::{Array, Function, Promise, Uint8Array};
-use leptos::html::Canvas;
+use leptos::html::{Canvas, Input};
 use leptos::prelude::*;
 use page_protocol::{LearnRequest, LessonKind};
+use raft_core::Instant;
 use story::requests::{EpisodeRequest, Still};
 use story::{Claim, Sentence};
 use wasm_bindgen::prelude::*;
@@ -35,6 +36,9 @@ type Choice = (usize, usize);
 struct Pictures {
     episodes: RwSignal<Episodes>,
     chosen: RwSignal<Vec<Choice>>,
+    /// The further instants, which need no sentence.
+    instants: RwSignal<Vec<Instant>>,
+    seconds: NodeRef<Input>,
     shows_terms: RwSignal<bool>,
     figure: RwSignal<Option<Figure>>,
     /// What has become of the last request.
@@ -55,6 +59,10 @@ pub(crate) fn open() {
     pictures.shows_terms.set(is_lesson);
     pictures.figure.set(None);
     pictures.episodes.set(Episodes::default());
+    pictures.instants.set(Vec::new());
+    if let Some(input) = pictures.seconds.get_untracked() {
+        input.set_value_as_number(model().shown_at().0 as f64 / 1e6);
+    }
     dialog::open(DIALOG);
     pictures.load(is_lesson);
 }
@@ -141,17 +149,61 @@ impl Pictures {
         chosen.retain(|choice| sentence(choice).is_some());
         chosen.sort_by_key(|choice| (sentence(choice).map(|it| it.at), *choice));
         let sentences: Vec<Sentence> = chosen.iter().filter_map(sentence).collect();
-        let stills: Vec<Still> = ask(&EpisodeRequest::Stills(
-            episodes.run,
-            sentences.iter().map(|it| it.at).collect(),
-        ))
-        .await?;
+        let stills = self.stills(sentences.iter().map(|it| it.at).collect()).await?;
         Ok(sentences.into_iter().map(|it| it.claim).zip(stills).collect())
+    }
+
+    async fn stills(self, instants: Vec<Instant>) -> Result<Vec<Still>, String> {
+        let run = self.episodes.read_untracked().run;
+        ask(&EpisodeRequest::Stills(run, instants)).await
+    }
+
+    /// Returns the frames of the chosen sentences and instants, in the order of time.
+    async fn all_frames(self) -> Result<Vec<(Option<Claim>, Still)>, String> {
+        let told = self.frames(&mut self.chosen.get_untracked()).await?;
+        let mut frames = Vec::from_iter(told.into_iter().map(|(claim, still)| (Some(claim), still)));
+        for still in self.stills(self.instants.get_untracked()).await? {
+            let position = frames.partition_point(|(_, other)| other.shown.at <= still.shown.at);
+            frames.insert(position, (None, still));
+        }
+        Ok(frames)
+    }
+
+    /// Adds a frame for the instant in the field.
+    async fn add_instant(self) -> Result<(), String> {
+        let seconds = self.seconds.get_untracked().map_or(f64::NAN, |it| it.value_as_number());
+        let (at, end) = (
+            Instant((seconds * 1e6).round() as u64),
+            self.episodes.read_untracked().end,
+        );
+        let end = end.max(model().shown_at());
+        if seconds.is_nan() || seconds < 0.0 || at > end {
+            return Err(format!("Choose an instant up to {end}."));
+        }
+        // The recorder may no longer have it.
+        self.stills(vec![at]).await?;
+        self.instants.update(|all| {
+            all.retain(|other| *other != at);
+            all.push(at);
+        });
+        self.draw().await
+    }
+
+    /// Returns a chosen instant, with the box that removes it.
+    fn instant(self, at: Instant) -> widgets::Item {
+        let remove = move |_: Event| {
+            self.instants.update(|all| all.retain(|other| *other != at));
+            self.attempt(self.draw());
+        };
+        item(
+            at.to_string(),
+            move || view! { <label><input type="checkbox" checked on:change=widgets::on(remove) /><span>{at.to_string()}</span></label> },
+        )
     }
 
     /// Draws the chosen sentences. The recorder answers in order, so the last choice is drawn last.
     async fn draw(self) -> Result<(), String> {
-        let answer = self.frames(&mut self.chosen.get_untracked()).await;
+        let answer = self.all_frames().await;
         self.figure.set(None);
         let frames = answer?;
         if !(1..=FRAMES_MAX).contains(&frames.len()) {
@@ -260,6 +312,14 @@ pub(crate) fn PictureDialog() -> impl IntoView {
         told.map(|(position, it)| item(key(position, &it), move || pictures.choices(position, it)))
             .collect()
     }));
+    let instants = list(Box::new(move || {
+        pictures
+            .instants
+            .get()
+            .into_iter()
+            .map(|at| pictures.instant(at))
+            .collect()
+    }));
     let set_terms = widgets::on(move |event: Event| {
         pictures.shows_terms.set(event_target_checked(&event));
         pictures.attempt(pictures.draw());
@@ -272,6 +332,9 @@ pub(crate) fn PictureDialog() -> impl IntoView {
                 <button on:click=act(move || pictures.attempt(pictures.suggest(false)))>"This episode"</button>
                 <button data-do="turning-points" on:click=act(move || pictures.attempt(pictures.suggest(true)))>"Where the logs change"</button>
                 <label><input type="checkbox" prop:checked=flag(move |_| pictures.shows_terms.get()) on:change=set_terms /><span>"Terms in the entries, as in the paper"</span></label>
+                <label><span>"Any instant, in seconds"</span><input type="number" min="0" step="any" node_ref=pictures.seconds /></label>
+                <button data-do="add-instant" on:click=act(move || pictures.attempt(pictures.add_instant()))>"Add this instant"</button>
+                {instants}
             </div>
             <p class="picture-rest" hidden=flag(|_| later_last_step().is_none())>
                 <span>"This run goes on in later steps, which the picture lacks."</span>

@@ -20,7 +20,7 @@ use crate::views::common::log_terms;
 use crate::views::common::screen::{Screen, Source};
 
 use crate::state::inside::selection::Selection;
-use crate::state::stage::log_table::{self, Cell, Content, Detail, log_table};
+use crate::state::stage::log_table::{self, Cell, Content, Detail, log_table_showing};
 use crate::state::why;
 use crate::views::asking;
 use crate::views::common::canvas;
@@ -59,7 +59,12 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
             if screen.is_unfolded(Part::Logs) && scroll.has_left_end() {
                 log_table::log_table_until(screen.cluster, room.get(), detail.get(), scroll.until())
             } else if is_shown(screen) {
-                log_table(screen.cluster, room.get(), detail.get())
+                log_table_showing(
+                    screen.cluster,
+                    room.get(),
+                    detail.get(),
+                    screen.marked_entry().map(|(index, _)| index),
+                )
             } else {
                 log_table::LogTable::default()
             }
@@ -319,6 +324,12 @@ fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
         (cell.is_committed, "firm"),
         (cell.is_unflushed, "unflushed"),
         (is_lit, "lit"),
+        (
+            screen
+                .marked_entry()
+                .is_some_and(|(index, nodes)| index == cell.index && nodes.contains(&node.id)),
+            "marked",
+        ),
         (
             node.status
                 .as_ref()

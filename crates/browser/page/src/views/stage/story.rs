@@ -5,7 +5,7 @@ use std::cell::Cell;
 use leptos::html::Div;
 use leptos::prelude::*;
 use story::flights::Flight;
-use story::{Episode, Place, Sentence};
+use story::{Cost, Episode, Place, Sentence};
 
 use super::last_visit::LastVisit;
 use crate::model::Model;
@@ -93,9 +93,14 @@ fn episode(episode: &Episode) -> Item {
             let model = model();
             signals().story.track();
             let story = model.shown_story();
-            let all = story.episode(number).into_iter().flat_map(|episode| &episode.sentences);
+            let episode = story.episode(number);
+            let all = episode.into_iter().flat_map(|episode| &episode.sentences);
+            let cost = |told: usize| episode?.cost(told - 1);
             let place = |told| Place { episode: number, told };
-            (1..).zip(all).map(|(told, it)| sentence(place(told), it)).collect()
+            (1..)
+                .zip(all)
+                .map(|(told, it)| sentence(place(told), it, cost(told)))
+                .collect()
         }));
         let class = text(move |model| {
             if is_current(model, number) {
@@ -109,7 +114,7 @@ fn episode(episode: &Episode) -> Item {
     })
 }
 
-fn sentence(place: Place, told: &Sentence) -> Item {
+fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
     let (at, words) = (told.at, told.claim.to_string());
     let question = why::of_sentence(told);
     let told = told.clone();
@@ -135,13 +140,25 @@ fn sentence(place: Place, told: &Sentence) -> Item {
         // In the present, a sentence appears when the one before it has been read.
         let is_unread =
             flag(move |model| !model.is_looking_back() && model.shown_place().is_some_and(|shown| shown < place));
+        // A click on the sentence also shows its cost.
+        let is_asked = RwSignal::new(false);
+        let show = act(move || {
+            is_asked.set(true);
+            send(PlayerCommand::GoTo(place, at));
+        });
+        let title = if cost.is_some() {
+            "Show this instant, and its cost"
+        } else {
+            "Show this instant"
+        };
         view! {
             <li class=class hidden=is_unread>
-                <button title="Show this instant" data-at=at.0.to_string() data-why=question on:click=act(move || send(PlayerCommand::GoTo(place, at)))
+                <button title=title data-at=at.0.to_string() data-why=question on:click=show
                     tabindex=text(move |model| if is_current(model, place.episode) { "0" } else { "-1" }.to_owned())>
                     <span>{words}</span>
                 </button>
                 {move || current(message).map(asking::message_button)}
+                {move || cost.filter(|_| is_asked.get()).map(|cost| view! { <small>{cost.to_string()}</small> })}
             </li>
         }
     })

@@ -43,6 +43,7 @@ pub(super) struct Called {
 #[derive(Default)]
 pub(super) struct Diary {
     pub(super) truth: Truth<State>,
+    pub(super) rules: raft_core::Rules,
     /// The directions of links that the person has cut.
     pub(super) cuts: BTreeSet<(NodeId, NodeId)>,
     /// The writes that any node has committed, each with the first instant of that.

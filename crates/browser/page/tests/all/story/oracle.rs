@@ -1,5 +1,7 @@
 //! Judges claims by the true states of the nodes. It uses nothing of the page except the types of the claims.
 
+mod steps;
+
 use std::collections::BTreeSet;
 
 use ftqueue::{Command, Operation, Write};
@@ -115,7 +117,7 @@ impl Oracle<'_> {
                 let stood_earlier = |(.., reported): &(Instant, NodeId, NodeEvent)| matches!(reported, NodeEvent::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
                 let voters: Vec<NodeId> = before.configuration.voters().collect();
                 let count = now.votes.iter().filter(|id| voters.contains(id)).count();
-                self.wins(before, now, *term) && (!is_retry || self.events_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && 2 * count > voters.len())
+                self.wins(before, now, *term) && (!is_retry || self.events_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && count >= truth::needed(voters.len(), self.is_halved))
             }),
             C::Elected { leader, term, is_alone } => {
                 self.turns(*leader, |before, now| self.wins(before, now, *term) && (now.votes.len() == 1) == *is_alone)
@@ -124,8 +126,10 @@ impl Oracle<'_> {
                 leads(before) && !leads(now) && newer.map_or(now.term == before.term, |term| term > before.term)
             }),
             C::StillBelieves { node, is_harmless } => self.is(*node, |old| {
-                let would_follow = |id: NodeId| self.is_linked(*node, id) && self.window(id).all(|state| state.is_some_and(|own| own.status.term <= old.term));
-                !(*is_harmless && self.is_majority(&old.configuration, &would_follow)) && leads(old) && self.truth.ids().any(|id| self.is(id, |new| leads(new) && new.term > old.term))
+                let would_follow = |id: NodeId| self.is_linked(*node, id) && self.window(id).all(|state| state.is_some_and(|own| own.status.term <= old.term || !self.diary.rules.refuse_stale_append));
+                // An earlier confirmation still counts, whatever has become of its node.
+                let counts_absent = old.progress.iter().any(|known| known.match_index > old.commit_index && !self.is_linked(*node, known.id));
+                !(*is_harmless && (counts_absent || self.is_majority(&old.configuration, &would_follow))) && leads(old) && self.truth.ids().any(|id| self.is(id, |new| leads(new) && new.term > old.term))
             }),
             C::HandsOver { from, to } => self.turns(*from, |before, now| {
                 // A removed leader names its successor and steps down in one step.
@@ -147,7 +151,7 @@ impl Oracle<'_> {
             }
             C::Rejoins { node } => self.is(*node, |node| node.is_rejoining),
             C::LogEnds { node, index } => self.decides(*node, |event| matches!(event, Event::AppendRefused { reason: raft_core::AppendRefusal::Gap { last_index, .. }, .. } if last_index.next() == *index)),
-            C::Drops { node, index } => self.changes(*node, |before, now| before.entry(*index).zip(now.entry(*index)).is_some_and(|(old, new)| old != new))
+            C::Drops { node, index } => self.changes(*node, |before, now| before.entry(*index).zip(now.entry(*index)).is_some_and(|(old, new)| old != new) && !before.entries().any(|(later, old)| later > *index && now.entry(later) == Some(old)))
                 || self.decides_on_resuming(*node, |event| matches!(event, Event::Truncated { from, .. } if from == index)),
             C::Overwrites { node, index, write } => self.changes(*node, |before, now| {
                 before.entry(*index).is_some_and(|old| written(old) == Some(write) && now.entry(*index) != Some(old))
@@ -176,7 +180,7 @@ impl Oracle<'_> {
                 (before.commit_index.next()..=now.commit_index).contains(index)
                     && before.configuration.voters().count() == *all
                     && before.configuration.voters().filter(has).count() >= *copies
-                    && 2 * copies > *all
+                    && *copies >= truth::needed(*all, self.is_halved)
             }),
             C::CannotCommit { leader, write, index, count, all } => self.has(*leader, |own| own.entry(*index).and_then(written) == Some(write)) && self.has(*leader, |own| {
                 leads(&own.status)
@@ -189,6 +193,9 @@ impl Oracle<'_> {
             C::Loses { nodes } => nodes.iter().all(|id| {
                 self.ever(*id, |state| matches!(state.status.role, Role::Candidate | Role::PreCandidate)) && self.is(*id, |own| !leads(own))
             }),
+            C::OneWay { .. } | C::LinkedOnly { .. } | C::Mended { .. } | C::BreaksTie { .. } | C::Beats { .. } | C::Differs { .. } | C::GoesBack { .. } => self.confirms_step(claim),
+            C::Replaces { .. } | C::Adds { .. } | C::Copies { .. } | C::Commits { .. } | C::CountsAbsent { .. } => self.confirms_step(claim),
+            C::Forgets { .. } | C::SuccessorHas { .. } | C::Unapplied { .. } | C::ReadsStale { .. } => self.confirms_step(claim),
             // These only repeat the action.
             C::Altered { .. } | C::Pending | C::Cancelled => true,
             C::Stranded { operation, count, all, is_taken } => self.diary.calls.iter().any(|called| {
@@ -213,7 +220,7 @@ impl Oracle<'_> {
             }
             C::OnlyReads { operation } => matches!(operation, Operation::Read(_)),
             C::Confirmed { leader } => {
-                self.is(*leader, leads) && self.decides(*leader, |event| matches!(event, Event::ReadConfirmed { .. }))
+                self.is(*leader, leads) && self.decides(*leader, |event| matches!(event, Event::ReadConfirmed { .. })) && self.has_majority_accepted(*leader)
             }
             C::Answered { operation, result, detour, .. } => {
                 self.results().any(|called| called == (operation, *result))
@@ -232,7 +239,7 @@ impl Oracle<'_> {
             }),
 
             C::Learns { leader, node } => {
-                self.turns(*leader, |_, now| leads(now) && now.configuration.learners().any(|id| id == *node))
+                self.diary.rules.catch_up_before_voting && self.turns(*leader, |_, now| leads(now) && now.configuration.learners().any(|id| id == *node))
             }
             C::PlansLeave { leader, node } => self.turns(*leader, |_, now| {
                 let member = now.configuration.member(*node);
@@ -240,7 +247,8 @@ impl Oracle<'_> {
             }),
             C::BothMajorities { leader, old, new } => self.turns(*leader, |_, now| {
                 let members = &now.configuration;
-                members.is_joint && (members.voters().count(), members.next_voters().count()) == (*old, *new)
+                let rules = self.diary.rules;
+                rules.full_majority && rules.commit_by_both_majorities && rules.elect_by_both_majorities && members.is_joint && (members.voters().count(), members.next_voters().count()) == (*old, *new)
             }),
             C::Members { node, standing, needed, voters } => *needed == truth::needed(*voters, self.is_halved) && self.any(|leader| {
                 let members = &leader.configuration;

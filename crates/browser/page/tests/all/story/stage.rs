@@ -101,7 +101,10 @@ impl<'a> Stage<'a> {
             client_events: Vec::new(),
             cuts: vec![Default::default()],
             acted_on: None,
-            diary: Diary::default(),
+            diary: Diary {
+                rules: scenario.settings.rules,
+                ..Diary::default()
+            },
             reports: BTreeMap::new(),
             busy: BTreeMap::new(),
             beside: None,
@@ -572,7 +575,7 @@ impl<'a> Stage<'a> {
                 episode.sentences.starts_with(&checked),
                 "{checked:?} has become {episode:?}"
             );
-            for sentence in &episode.sentences[checked.len()..] {
+            for (position, sentence) in episode.sentences.iter().enumerate().skip(checked.len()) {
                 let claim = &sentence.claim;
                 // The story can be behind the links.
                 let (first, end) = (
@@ -589,6 +592,12 @@ impl<'a> Stage<'a> {
                     let (title, began) = (&episode.title, episode.began);
                     self.errors
                         .push(format!("at {} in “{title}” of {began}: {claim:?}", sentence.at));
+                }
+                if let Some(cost) = episode.cost(position) {
+                    if !self.oracle(episode.began, sentence.at).confirms_cost(claim, cost) {
+                        self.errors.push(format!("at {}: {cost:?} of {claim:?}", sentence.at));
+                    }
+                    self.texts.insert(cost.to_string());
                 }
                 if sentence.at >= self.changed {
                     self.errors.extend(contradiction(claim, &self.cluster, sentence.at));

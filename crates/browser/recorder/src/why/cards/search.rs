@@ -53,7 +53,9 @@ impl Search<'_> {
     fn main_rule(self, claim: &Claim) -> Option<RuleUse> {
         use {Claim as C, Event as E, LeadershipEvent as L};
         match *claim {
-            C::TimesOut { node, .. } => self.rule(node, &|it| matches!(it, E::ElectionTimedOut { .. })),
+            C::TimesOut { node, .. } | C::BreaksTie { node, .. } => {
+                self.rule(node, &|it| matches!(it, E::ElectionTimedOut { .. }))
+            }
             C::Stands { node, term, .. } | C::Competes { node, term } | C::RaisedTerm { node, term, .. } => {
                 self.rule(node, &|it| *it == E::BecameCandidate { term })
             }
@@ -103,7 +105,7 @@ impl Search<'_> {
                     E::Leadership(L::TransferFailed(_)) | E::Membership(MembershipEvent::ChangeRefused(_))
                 )
             }),
-            C::Back { node, .. } => self.of_state(node, others::start),
+            C::Back { node, .. } | C::Forgets { node, .. } => self.of_state(node, others::start),
             C::Start { ref nodes }
             | C::Gone {
                 ref nodes,
@@ -117,14 +119,34 @@ impl Search<'_> {
             }
             C::Members { .. } => Some(others::members(self.best_node()?.core())),
             C::Redirects { node, leader } => Some(others::redirect(self.node(node)?.core(), leader)),
-            C::LogEnds { node, .. } => self.rule(node, &|it| matches!(it, E::AppendRefused { .. })),
-            C::Drops { node, index } | C::Overwrites { node, index, .. } => self.overwrite(node, index),
+            C::LogEnds { node, .. } | C::Differs { node, .. } => {
+                self.rule(node, &|it| matches!(it, E::AppendRefused { .. }))
+            }
+            C::GoesBack { leader, node, .. } => self.rule(
+                leader,
+                &|it| matches!(it, E::Backtracked { follower, .. } if *follower == node),
+            ),
+            C::Drops { node, index } | C::Replaces { node, index } | C::Overwrites { node, index, .. } => {
+                self.overwrite(node, index)
+            }
             C::Protects { node, leader, index } => Some(others::protection(self.node(node)?.core(), leader, index)),
             C::Prevented { node } => self.rule(node, &|it| matches!(it, E::BecamePreCandidate { .. })),
             C::GetsSnapshot { node, .. } => self.rule(node, &|it| matches!(it, E::SnapshotInstalled { .. })),
             C::CaughtUp { ref nodes, index, .. } => self.storing(*nodes.first()?, index),
-            C::Written { leader, index, .. } => self.storing(leader, index),
-            C::Committed { leader, index, .. } | C::CannotCommit { leader, index, .. } => self.commit(leader, index),
+            C::Written {
+                leader: node, index, ..
+            }
+            | C::Adds {
+                leader: node,
+                last: index,
+                ..
+            }
+            | C::Copies { node, last: index, .. }
+            | C::SuccessorHas { node, index } => self.storing(node, index),
+            C::Committed { leader, index, .. }
+            | C::Commits { leader, index, .. }
+            | C::CountsAbsent { leader, index, .. }
+            | C::CannotCommit { leader, index, .. } => self.commit(leader, index),
             C::Confirmed { leader } => self.rule(leader, &|it| matches!(it, E::ReadConfirmed { .. })),
             C::NothingLost { leader, .. } => self.of_state(leader, others::complete_log),
             C::Lost { leader, .. } => self.of_state(leader, others::incomplete_log),
@@ -146,6 +168,12 @@ impl Search<'_> {
             | C::Paused { .. }
             | C::CutOff { .. }
             | C::Links { .. }
+            | C::OneWay { .. }
+            | C::LinkedOnly { .. }
+            | C::Mended { .. }
+            | C::Beats { .. }
+            | C::Unapplied { .. }
+            | C::ReadsStale { .. }
             | C::Altered { .. }
             | C::Pending
             | C::Set(_)

@@ -122,7 +122,11 @@ impl Chain<'_> {
                 }
                 Topic::Role(node)
             }
-            Told::StillBelieves { node, .. } | Told::Follows { node, .. } => {
+            Told::StillBelieves { node, .. }
+            | Told::Follows { node, .. }
+            | Told::BreaksTie { node, .. }
+            | Told::Unapplied { node, .. }
+            | Told::ReadsStale { node, .. } => {
                 at = self.while_running(node, at);
                 self.present_role(node, at);
                 Topic::Role(node)
@@ -145,12 +149,20 @@ impl Chain<'_> {
             Told::Written {
                 leader: node, index, ..
             }
+            | Told::Adds {
+                leader: node,
+                last: index,
+                ..
+            }
+            | Told::Copies { node, last: index, .. }
+            | Told::SuccessorHas { node, index }
+            | Told::Forgets { node, index }
             | Told::LogEnds { node, index }
             | Told::GetsSnapshot { node, index } => {
                 self.entry(node, index, at);
                 Topic::Entry(node, index)
             }
-            Told::Drops { node, index } | Told::Overwrites { node, index, .. } => {
+            Told::Drops { node, index } | Told::Replaces { node, index } | Told::Overwrites { node, index, .. } => {
                 self.overwritten_entry(node, index, at);
                 Topic::Overwritten(node, index)
             }
@@ -167,6 +179,12 @@ impl Chain<'_> {
                 Topic::CaughtUp(node, first)
             }
             Told::Committed {
+                leader: node, index, ..
+            }
+            | Told::Commits {
+                leader: node, index, ..
+            }
+            | Told::CountsAbsent {
                 leader: node, index, ..
             }
             | Told::Protects { node, index, .. } => {
@@ -232,6 +250,10 @@ impl Chain<'_> {
             Told::Start { .. }
             | Told::CutOff { .. }
             | Told::Links { .. }
+            | Told::OneWay { .. }
+            | Told::LinkedOnly { .. }
+            | Told::Mended { .. }
+            | Told::Beats { .. }
             | Told::Split { .. }
             | Told::Set(_)
             | Told::Altered { .. }
@@ -240,6 +262,8 @@ impl Chain<'_> {
             | Told::Abandoned { .. }
             | Told::Cancelled
             | Told::Recovered => return None,
+            // The card of the rule shows the two entries.
+            Told::Differs { .. } | Told::GoesBack { .. } => return None,
             // No single recorded value stands for these.
             Told::Declines { .. } | Told::Unfinished | Told::Stretched { .. } | Told::Unseen => return None,
         };

@@ -1,0 +1,83 @@
+//! Tells each new entry of a run that consists of single steps, such as the way to given logs. No client explains its entries.
+
+use raft_core::{Duration, LogIndex, NodeId, Role, Term};
+
+use super::claim::Claim;
+use super::scene::{Rank, Telling};
+use crate::cluster::Cluster;
+use crate::journal::ToldAct;
+
+/// With so slow a heartbeat, no timer runs out by itself: a search or a script makes each step.
+const HEARTBEAT_OF_STEPS: Duration = Duration::from_millis(40_000);
+/// So many entries at the end of each log are compared.
+const COMPARED_MAX: u64 = 64;
+/// The most sentences of each kind in one episode.
+const SENTENCES_MAX: usize = 32;
+
+/// The last entries of all logs.
+pub(super) type LogEnds = Vec<(NodeId, LogIndex, Term)>;
+
+/// Returns the last entries of all logs, in ascending order.
+pub(super) fn log_ends(cluster: &Cluster) -> LogEnds {
+    let mut all = Vec::new();
+    for node in cluster.nodes() {
+        let last = node.last_index().0;
+        for index in (last.saturating_sub(COMPARED_MAX)..=last).map(LogIndex) {
+            all.extend(node.entry(index).map(|entry| (node.id, index, entry.term)));
+        }
+    }
+    all
+}
+
+impl Telling<'_> {
+    /// Reports whether the episode is such a step. An action of the person gets its usual story.
+    pub(super) fn is_stepwise(&self) -> bool {
+        self.timing.heartbeat >= HEARTBEAT_OF_STEPS && !self.episode.is_by_person()
+    }
+
+    /// Drafts who has added, copied or lost which entries since the last update.
+    pub(super) fn draft_entries(&mut self) {
+        if !self.is_stepwise() {
+            return;
+        }
+        let mut new = log_ends(self.cluster);
+        let before = std::mem::replace(&mut self.scene.log_ends, new.clone());
+        if let ToldAct::Start(id) = self.scene.gesture.first
+            && let Some(node) = self.cluster.node(id).filter(|node| node.is_up())
+            && let Some(index) = node.recovery.as_ref().map(|found| found.last_index.next())
+            && node.last_index() < index
+            && before.iter().any(|entry| (entry.0, entry.1) == (id, index))
+        {
+            self.draft(
+                self.now,
+                node.term(),
+                Rank::Detail,
+                1,
+                Claim::Forgets { node: id, index },
+            );
+        }
+        new.retain(|entry| before.binary_search(entry).is_err());
+        for entries in new.chunk_by(|one, next| one.0 == next.0) {
+            let ((node, first, _), (_, last, term)) = (entries[0], entries[entries.len() - 1]);
+            let Some(status) = self.cluster.node(node).and_then(|it| it.status.as_ref()) else {
+                continue;
+            };
+            let claim = match status.leader {
+                _ if status.role == Role::Leader => Claim::Adds {
+                    leader: node,
+                    first,
+                    last,
+                    term,
+                },
+                Some(leader) => Claim::Copies {
+                    node,
+                    leader,
+                    first,
+                    last,
+                },
+                None => continue,
+            };
+            self.draft(self.now, status.term, Rank::Detail, SENTENCES_MAX, claim);
+        }
+    }
+}
