@@ -511,7 +511,7 @@ impl<'a> Stage<'a> {
         self.check_sentences();
         self.diary.committed.retain(|(at, ..)| *at <= to);
         let is_open = |called: &Called| called.result.is_none_or(|(at, _)| at > to);
-        let open = self.diary.calls.drain(..).filter(is_open);
+        let open = self.diary.calls.extract_if(.., |called| is_open(called));
         self.diary.abandoned.extend(open.map(|called| called.operation));
         self.busy.values_mut().for_each(|(_, action)| *action = None);
         self.reports.clear();
