@@ -21,6 +21,8 @@ pub struct Flights {
     messages: VecDeque<Flight>,
     /// The longest flight so far. A search by sending time starts this much earlier, so it misses no message.
     longest: Duration,
+    /// The last instant at which a node may have sent messages that it never reported.
+    pub(crate) unheard_until: Instant,
 }
 
 /// A message in flight.
@@ -237,9 +239,9 @@ impl Flights {
         Traffic::of(self.between(since, at), period)
     }
 
-    /// Reports whether messages that were sent from an instant on may have been dropped from the list.
+    /// Reports whether messages that were sent from an instant on may be missing from the list.
     pub(crate) fn has_forgotten(&self, since: Instant) -> bool {
-        self.messages.len() == MESSAGES_MAX && self.messages[0].sent > since
+        self.unheard_until > since || (self.messages.len() == MESSAGES_MAX && self.messages[0].sent > since)
     }
 
     /// Returns twice the flight time of the fastest message between two instants, rounded down to ten milliseconds.

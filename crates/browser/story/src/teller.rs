@@ -127,6 +127,9 @@ impl Teller {
     pub fn tell_before(&mut self, end: Instant) -> bool {
         while let Some(at) = self.next_instant().filter(|at| *at < end) {
             self.now = at;
+            if self.silent.iter().any(|id| self.is_up(*id)) {
+                self.cluster.flights.unheard_until = at;
+            }
             let mut entries = self.entries.take_until(at);
             if let Some(position) = entries.iter().position(|(_, record)| *record == Record::Rollback) {
                 self.tell_before_rollback(entries.drain(..position).as_slice());
@@ -198,6 +201,7 @@ impl Teller {
     }
 
     fn continue_at(&mut self, at: Instant) {
+        self.cluster.flights.unheard_until = self.cluster.flights.unheard_until.min(at);
         self.now = at;
         self.entries = Journal::default();
         self.news.clear();

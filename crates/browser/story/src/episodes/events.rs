@@ -94,17 +94,14 @@ impl Telling<'_> {
     /// Drafts the first timeout in a term that has several candidates and no winner.
     fn draft_tie_break(&mut self, at: Instant, node: &Node, event: &Event, timed_out: bool) {
         let tied = match *event {
-            Event::BecameCandidate { term } => {
-                self.scene.candidacies.push(term);
-                Term(term.0.saturating_sub(1))
-            }
+            Event::BecameCandidate { term } => Term(term.0.saturating_sub(1)),
             Event::BecamePreCandidate { term } => term,
             _ => return,
         };
-        if !timed_out || tied <= self.scene.retried || !self.scene.candidacies.contains(&tied) {
+        if !timed_out || self.scene.retried.contains(&tied) {
             return;
         }
-        self.scene.retried = tied;
+        self.scene.retried.push(tied);
         let is_told = self.told(&|told| matches!(told, Claim::Competes { term, .. } if *term == tied)) > 0;
         let is_random = self.timing.election_min < self.timing.election_max;
         if is_told && is_random && self.scene.last_won < tied && !has_unseen(self.cluster) {

@@ -55,10 +55,8 @@ pub(super) struct Scene {
     pub(super) has_lacked_data: bool,
     /// The term of the steady leader, and the index that all nodes within its reach must have before the episode ends.
     pub(super) goal: Option<(Term, LogIndex)>,
-    /// The term of each candidacy.
-    pub(super) candidacies: Vec<Term>,
-    /// The latest term in which a timer has run out.
-    pub(super) retried: Term,
+    /// The terms in which a timer has run out.
+    pub(super) retried: Vec<Term>,
     /// The nodes that have refused an append.
     pub(super) refusers: Vec<NodeId>,
     /// Whether the episode has stayed open for the commit of a leader that reaches no majority.
@@ -99,8 +97,7 @@ impl Scene {
             last_won: cluster.nodes().map(Node::last_term).max().unwrap_or_default(),
             has_lacked_data: false,
             goal: None,
-            candidacies: Vec::new(),
-            retried: Term(0),
+            retried: Vec::new(),
             refusers: Vec::new(),
             awaits_commit: false,
             log_ends: log_ends(cluster),

@@ -56,10 +56,10 @@ impl Oracle<'_> {
                 self.changes(node, |before, now| before.entry(index).zip(now.entry(index)).is_some_and(|(old, new)| old != new))
                     || self.decides_on_resuming(node, |event| matches!(event, Event::Truncated { from, .. } if *from == index))
             }
-            C::Adds { leader, first, last, term } => self.changes(leader, |before, now| {
+            C::Adds { leader, first, last, term } => self.changes_in_all(leader, |before, now| {
                 now.status.role == Role::Leader && all(first, last).all(|it| before.entry(it).is_none() && term_at(now, it) == Some(term))
             }),
-            C::Copies { node, leader, first, last } => self.changes(node, |before, now| {
+            C::Copies { node, leader, first, last } => self.changes_in_all(node, |before, now| {
                 before.entry(first) != now.entry(first)
                     && self.ever(leader, |own| own.status.role == Role::Leader && all(first, last).all(|it| now.entry(it).is_some_and(|entry| own.log.contains(entry))))
             }),
@@ -135,6 +135,12 @@ impl Oracle<'_> {
                 NodeEvent::Raft(event) if *at <= self.at => Some((*at, *id, event)),
                 _ => None,
             })
+    }
+
+    /// Reports whether the steps of a node at this instant have together made this change.
+    fn changes_in_all(&self, id: NodeId, holds: impl Fn(&State, &State) -> bool) -> bool {
+        let states = Vec::from_iter(self.truth.during(id, self.at, self.at).flatten());
+        matches!(states[..], [before, .., now] if holds(before, now))
     }
 
     fn has_leader_after(&self, term: Term) -> bool {
