@@ -230,6 +230,8 @@ impl Teller {
             }
             self.cluster.members().into_iter().for_each(|id| self.wipe(id));
             self.cluster.forget_configuration();
+            // The last reports of this instant get lost.
+            self.cluster.flights.unheard_until = self.now + Duration(1);
         }
         match record {
             Record::Action(action) => {

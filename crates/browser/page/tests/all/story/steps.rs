@@ -261,6 +261,7 @@ fn the_story_of_the_way_to_given_logs_rebuilds_them() {
 #[test]
 fn each_sentence_about_a_single_step_is_true_with_and_without_a_rule() {
     let rules = [Rule::FullMajority, Rule::CheckPreviousEntry, Rule::DropTailOnConflict];
+    let mut kinds = std::collections::BTreeSet::new();
     for seed in 0..sweep::size(4, 100) {
         let (mut dice, mut scenario) = (Dice::new(seed), calm(3 + seed as u8 % 3, Features::NONE));
         scenario.settings.timing = sim::SLOW_TIMING;
@@ -278,10 +279,11 @@ fn each_sentence_about_a_single_step_is_true_with_and_without_a_rule() {
             stage.run(Duration::from_millis(dice.below(70)));
         }
         assert_eq!(stage.errors, [""; 0], "seed {seed}");
-        assert!(stage.kinds.contains("Adds"), "seed {seed}");
+        kinds.append(&mut stage.kinds);
         assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
         check_texts(&stage.texts);
     }
+    assert!(["Adds", "Copies", "Commits"].iter().all(|it| kinds.contains(*it)));
 }
 
 #[test]
