@@ -21,6 +21,8 @@ pub struct Flights {
     messages: VecDeque<Flight>,
     /// The longest flight so far. A search by sending time starts this much earlier, so it misses no message.
     longest: Duration,
+    /// The last instant at which a node may have sent messages that it never reported.
+    pub(crate) unheard_until: Instant,
 }
 
 /// A message in flight.
@@ -229,13 +231,17 @@ impl Flights {
     /// anybody can read it.
     pub fn lately(&self, at: Instant) -> Traffic {
         let since = Instant(at.0.saturating_sub(Duration::from_millis(1_000).0));
-        let has_forgotten = self.messages.len() == MESSAGES_MAX && self.messages[0].sent > since;
-        let period = if has_forgotten {
+        let period = if self.has_forgotten(since) {
             Period::PartOfSecond
         } else {
             Period::Second
         };
         Traffic::of(self.between(since, at), period)
+    }
+
+    /// Reports whether messages that were sent from an instant on may be missing from the list.
+    pub(crate) fn has_forgotten(&self, since: Instant) -> bool {
+        self.unheard_until > since || (self.messages.len() == MESSAGES_MAX && self.messages[0].sent > since)
     }
 
     /// Returns twice the flight time of the fastest message between two instants, rounded down to ten milliseconds.

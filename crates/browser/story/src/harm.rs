@@ -61,6 +61,7 @@ fn first_episode(at: Instant, finding: &Finding) -> Episode {
         ended: Some(at),
         sentences: Vec::new(),
         told_by_itself: None,
+ costs: Vec::new(),
     }
 }
 
