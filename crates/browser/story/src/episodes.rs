@@ -135,8 +135,8 @@ pub struct Episode {
     pub sentences: Vec<Sentence>,
     /// How many sentences it had before the next action cut it short, if one did.
     pub(crate) told_by_itself: Option<usize>,
-    /// The positions of the sentences that have a cost, each with that.
-    pub(crate) costs: Vec<(usize, Cost)>,
+    /// The sentences that have a cost, each with that. A position would not do, because harm is told afterwards.
+    pub(crate) costs: Vec<(Sentence, Cost)>,
 }
 
 impl Episode {

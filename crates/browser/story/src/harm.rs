@@ -31,6 +31,7 @@ pub fn tell(episodes: &mut Vec<Episode>, findings: Vec<(Instant, Finding)>) {
         let term = (episode.sentences.get(place.saturating_sub(1))).map_or(Term(0), |told| told.term);
         let claim = Claim::Found(finding);
         episode.sentences.insert(place, Sentence { at, term, claim });
+        episode.told_by_itself = episode.told_by_itself.map(|count| count + usize::from(place < count));
         episode.ended = episode.ended.map(|ended| ended.max(at));
     }
 }
@@ -61,7 +62,7 @@ fn first_episode(at: Instant, finding: &Finding) -> Episode {
         ended: Some(at),
         sentences: Vec::new(),
         told_by_itself: None,
- costs: Vec::new(),
+        costs: Vec::new(),
     }
 }
 

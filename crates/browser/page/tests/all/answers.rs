@@ -112,7 +112,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         C::NoMajority(_) => event("Why is there no majority?".to_owned(), &[&claim.to_string()]),
         C::MajorityRule { .. } => event(
             "Why is there no majority?".to_owned(),
-            &["The cluster waits", "the cluster waits"],
+            &["New writes wait", "new writes wait"],
         ),
         C::LacksData { .. } => event(
             "Why is there no leader?".to_owned(),

@@ -26,19 +26,18 @@ pub struct Cost {
 impl Episode {
     /// Returns the cost of what the sentence at a position tells, if that is a commit or a new leader.
     pub fn cost(&self, position: usize) -> Option<Cost> {
+        let sentence = self.sentences.get(position)?;
         self.costs
             .iter()
-            .find(|(own, _)| *own == position)
+            .find(|(own, _)| own == sentence)
             .map(|(_, cost)| *cost)
     }
 
     /// Stores the cost of its last sentence, if that has one.
     pub(super) fn note_cost(&mut self, cluster: &Cluster) {
-        let cost = self
-            .sentences
-            .last()
-            .and_then(|last| cost_of(last, self.began, cluster));
-        self.costs.extend(cost.map(|cost| (self.sentences.len() - 1, cost)));
+        let last = self.sentences.last();
+        let with_cost = last.and_then(|last| Some((last.clone(), cost_of(last, self.began, cluster)?)));
+        self.costs.extend(with_cost);
     }
 }
 

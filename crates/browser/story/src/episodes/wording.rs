@@ -142,7 +142,7 @@ fn text(claim: &Claim) -> String {
             node,
             is_harmless: true,
         } => {
-            format!("{node} still believes that it leads. Without a majority, it can commit nothing.")
+            format!("{node} still believes that it leads. Without a majority, it can commit nothing new.")
         }
         C::StillBelieves { node, .. } => format!("{node} has been replaced, but still believes that it leads."),
         C::HandsOver { from, to } => format!("{from} asks {to} to take over as leader."),
@@ -434,21 +434,19 @@ fn text(claim: &Claim) -> String {
             format!("A majority is more than half: {needed} of {odd} nodes, and also {needed} of {even}.")
         }
         C::NoMajority(Shortage::TooFew { all: 1, .. }) => {
-            "The only voter is out of action, so the cluster waits.".to_owned()
+            "The only voter is out of action, so new writes wait.".to_owned()
         }
         C::NoMajority(Shortage::TooFew { count: 0, .. }) => {
-            "Too many nodes are out of action, so the cluster waits.".to_owned()
+            "Too many nodes are out of action, so new writes wait.".to_owned()
         }
         C::NoMajority(Shortage::TooFew { count, needed, all }) if needed < all => {
             let spare = all - needed;
-            format!("{count} of {all} is no majority. The cluster waits: at most {spare} may fail.")
+            format!("{count} of {all} is no majority. New writes wait: at most {spare} may fail.")
         }
         C::NoMajority(Shortage::TooFew { count, all, .. }) => {
-            format!("{count} of {all} is no majority. The cluster waits rather than risk a mistake.")
+            format!("{count} of {all} is no majority. New writes wait, to avoid a mistake.")
         }
-        C::NoMajority(Shortage::Apart) => {
-            "No node reaches a majority. The cluster waits rather than risk a mistake.".to_owned()
-        }
+        C::NoMajority(Shortage::Apart) => "No node reaches a majority. New writes wait, to avoid a mistake.".to_owned(),
         C::LacksData { lost, all } => {
             format!("Data is lost on {lost} of {all} nodes. The cluster waits for a recovery.")
         }

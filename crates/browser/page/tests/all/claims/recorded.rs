@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use node::clock::{Clock, ClockSetting};
 use node::protocol::Status;
-use raft_core::{Instant, NodeId, Role, Standing, Term, VoteRefusal};
+use raft_core::{Duration, Instant, NodeId, Role, Standing, Term, VoteRefusal};
 use recorder::Recorder;
 use recorder::claims::{ElectionClaim, Obstacle};
 use timeline::{EventIndex, Mark, MarkKind, Subject};
@@ -59,7 +59,25 @@ pub(super) fn marks(timeline: &EventIndex, end: Instant, ledger: &Ledger, findin
         let states = || ledger.truth.during(mark.node, mark.at, mark.at);
         // A node can crash in the instant of its step.
         let is = |test: &dyn Fn(&Status) -> bool| states().any(|state| state.is_none_or(test));
+        // The ledger has only the end of each instant, and a node that goes on after a pause takes many steps in one.
+        let beside = || {
+            timeline
+                .marks_within(mark.at, mark.at + Duration(1))
+                .filter(|it| (it.node, it.at) == (mark.node, mark.at))
+        };
+        let has = |test: &dyn Fn(MarkKind) -> bool| beside().any(|other| other != mark && test(other.kind));
         let is_true = match mark.kind {
+            MarkKind::Appended { last, .. }
+                if has(&|it| matches!(it, MarkKind::Truncated { from } if from <= last)) =>
+            {
+                true
+            }
+            MarkKind::Truncated { from }
+                if has(&|it| matches!(it, MarkKind::Appended { last, .. } if from <= last)) =>
+            {
+                true
+            }
+            MarkKind::Stretched { .. } if has(&|it| matches!(it, MarkKind::Stretched { .. })) => true,
             MarkKind::Crashed | MarkKind::Stopped | MarkKind::Lost => states().any(|state| state.is_none()),
             MarkKind::Booted { last_index } | MarkKind::Appended { last: last_index, .. } => {
                 is(&|it| it.last_index >= last_index)

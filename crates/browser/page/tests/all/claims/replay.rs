@@ -61,16 +61,6 @@ impl Replay {
     pub(crate) fn judge(&mut self, model: &Model, findings: &mut Findings) {
         let at = model.shown_at();
         self.run_until(at, findings);
-        if std::env::var("DBG").is_ok() {
-            println!(
-                "{:?}",
-                self.inputs
-                    .iter()
-                    .take(4)
-                    .map(|it| format!("{it:?}").chars().take(170).collect::<String>())
-                    .collect::<Vec<_>>()
-            );
-        } // TEMP
         findings.place.2 = at;
         let violation = model.panel().verdict.violation.as_ref();
         self.ledger.is_violated |= violation.is_some_and(|first| first.at <= at);

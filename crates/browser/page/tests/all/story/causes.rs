@@ -192,7 +192,7 @@ fn a_second_leader_is_told_with_the_reason_why_it_is_harmless() {
         stage.run(REST);
         for told in &last_action(stage.story()).sentences {
             if let Claim::StillBelieves { .. } = told.claim {
-                assert!(told.claim.to_string().ends_with("it can commit nothing."));
+                assert!(told.claim.to_string().ends_with("it can commit nothing new."));
                 believers += 1;
             }
         }
@@ -205,7 +205,7 @@ fn a_second_leader_is_told_with_the_reason_why_it_is_harmless() {
 fn a_lost_majority_names_its_rule_and_a_call_that_is_given_up_is_no_answer() {
     with_an_item(1, |stage, _| {
         stage.act([1, 2, 3].map(|places| ToldAct::Crash(follower(stage, places))));
-        assert!(text(last_action(stage.story())).ends_with("The cluster waits: at most 2 may fail."));
+        assert!(text(last_action(stage.story())).ends_with("New writes wait: at most 2 may fail."));
         assert!(text(last_action(stage.story())).contains("3 of 5 nodes, and also 3 of 4."));
         stage.act(push(7));
         stage.run(REST);

@@ -192,7 +192,10 @@ pub(super) fn check_file_and_links(
         .into_iter()
         .for_each(|(at, record)| tab.write(at, record));
     tab.send(ToRecorder::ClientEvents(std::mem::take(&mut stage.client_events)));
-    let (all, mut opened) = (stage.story().episodes(), tab.reopened());
+    let (mut all, mut opened) = (stage.story().episodes().to_vec(), tab.reopened());
+    // The live story learns of harm from the recorder.
+    story::harm::tell(&mut all, tab.panel.verdict.findings.clone());
+    let all = &all[..];
     for (at, _) in stage
         .live
         .journal
