@@ -36,14 +36,23 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests have them: `Protects`, which needs a rule off, is in those of the dares.
-const NOT_DRAWN: [&str; 7] = [
+const NOT_DRAWN: [&str; 16] = [
+    "LinkedOnly",
+    "Mended",
     "Set",
+    "Adds",
+    "Forgets",
+    "Copies",
     "Protects",
+    "SuccessorHas",
+    "Unapplied",
+    "ReadsStale",
     "AnsweredMany",
     "Stretched",
     "Unseen",
     "Violated",
     "InLine",
+    "Cancelled",
 ];
 /// No text may have one of these.
 const BANNED: [&str; 10] = [
