@@ -326,9 +326,7 @@ impl Story {
     pub(crate) fn roll_back(&mut self, at: Instant) {
         self.episodes.retain_mut(|episode| {
             episode.sentences.retain(|sentence| sentence.at <= at);
-            episode
-                .costs
-                .retain(|(position, _)| *position < episode.sentences.len());
+            episode.costs.retain(|(sentence, _)| sentence.at <= at);
             episode.ended = Some(episode.ended.map_or(at, |ended| ended.min(at)));
             episode.began <= at && !(episode.heading.is_empty() && episode.sentences.is_empty())
         });

@@ -176,7 +176,7 @@ fn a_full_page_comes_back_and_says_how_many_runs_must_go() {
     let [near, full] = &browser.notices[..] else {
         panic!("{:?}", browser.notices)
     };
-    assert!(near.contains("28 of at most 32"));
+    assert!(near.contains("close to the maximum of 32"));
     assert!(
         full.contains("There are 32 runs") && full.contains("Delete 1 "),
         "{full}"

@@ -89,7 +89,9 @@ fn said(model: &Model) -> Said {
         let has_arrived = model.other_story().is_some_and(|other| other.run == model.shown_run());
         let is_before = model.shows_past() && (has_arrived || !model.shown_story().episodes().is_empty());
         return plain(
-            if is_before {
+            if is_before && model.shown().nodes().any(|node| node.queues.count > 0) {
+                "The story of this run does not tell what happened before this instant."
+            } else if is_before {
                 "Nothing has happened yet in this run."
             } else {
                 ""

@@ -212,12 +212,7 @@ impl Ledger {
             }
         }
         for (node, id) in running.iter().zip(up) {
-            let mut cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
-            // A recording lacks the last inputs before a crash if they had no effect. The receiver knows of the cut, too.
-            let is_deaf = |peer: &&&Node| peer.cut_inbound().any(|from| from == id) && !cut.contains(&peer.view().id);
-            cut.extend(Vec::from_iter(
-                running.iter().filter(is_deaf).map(|peer| peer.view().id),
-            ));
+            let cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
             if self.look_at(at, id, node, cut) {
                 changed.insert(id);
             }

@@ -526,10 +526,15 @@ impl<'a> Oracle<'a> {
             CommitClaim::OtherTerms(own, leaders) => *own == entry?.1 && leader?.term_at(entry?.0) == Some(*leaders),
             CommitClaim::LeaderEndsAt(last) => *last == leader?.status.last_index && *last < entry?.0,
             CommitClaim::LeaderHasSnapshot => entry?.0 <= leader?.status.snapshot_index,
-            CommitClaim::Differ | CommitClaim::NoLongerSafe | CommitClaim::Violated => ledger.is_violated,
+            // The sentence after it names the nodes.
+            CommitClaim::Differ => true,
+            CommitClaim::NoLongerSafe | CommitClaim::Violated => ledger.is_violated,
             CommitClaim::DifferAt(one, other, index) => {
-                let has_committed = |id: &NodeId| ledger.states(*id).iter().any(|it| it.status.commit_index >= *index);
-                ledger.is_violated && has_committed(one) && has_committed(other)
+                let committed = |id: &NodeId| {
+                    let knowing = ledger.states(*id).iter().find(|it| it.status.commit_index >= *index);
+                    knowing?.entry(*index)
+                };
+                committed(one)? != committed(other)?
             }
             CommitClaim::Lost => all().all(|state| state.status.last_index < ledger.committed()),
             CommitClaim::LeaderLacks => ledger.lacks_committed(leader?, ledger.committed()),

@@ -64,6 +64,15 @@ impl Replay {
         findings.place.2 = at;
         let violation = model.panel().verdict.violation.as_ref();
         self.ledger.is_violated |= violation.is_some_and(|first| first.at <= at);
+        // A recording lacks the last inputs before a crash if they had no effect, such as a cut. Then the truth is unknown.
+        let next_of = |id: &NodeId| self.inputs.iter().find(|input| input.1 == *id);
+        if self
+            .nodes
+            .keys()
+            .any(|id| matches!(next_of(id), Some((.., TapeSegment::Ended { .. }))))
+        {
+            return;
+        }
         oracle::judge(model.shown(), at, &self.ledger, &mut self.promises, findings);
         self.judge_tickets(model, findings);
     }

@@ -186,7 +186,15 @@ fn read_visits(half: u64) {
         let has_ended = std::panic::catch_unwind(visit).is_ok();
         findings.require(has_ended, "visit", &|| "Panic".to_owned());
     }
-    let expected = ["Both", "OneWay", "Marks", "Unheard", "NoMajority", "BothMajorities"];
+    let expected = [
+        "Both",
+        "OneWay",
+        "Marks",
+        "Unheard",
+        "NoMajority",
+        "FewVoters",
+        "Listens",
+    ];
     findings.conclude(if count < 400 { &[] } else { &expected });
 }
 

@@ -113,6 +113,8 @@ fn screens(stage: &Stage, tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Ve
         episodes
             .iter()
             .flat_map(|it| it.sentences.iter().map(move |told| (it, told)))
+            // These come from a recorder, and the stage has none.
+            .filter(|(_, told)| !matches!(told.claim, story::Claim::Found(_)))
     };
     let stills: Vec<Still> = decode(&tab.ask(&EpisodeRequest::Stills(
         run,
@@ -192,10 +194,7 @@ pub(super) fn check_file_and_links(
         .into_iter()
         .for_each(|(at, record)| tab.write(at, record));
     tab.send(ToRecorder::ClientEvents(std::mem::take(&mut stage.client_events)));
-    let (mut all, mut opened) = (stage.story().episodes().to_vec(), tab.reopened());
-    // The live story learns of harm from the recorder.
-    story::harm::tell(&mut all, tab.panel.verdict.findings.clone());
-    let all = &all[..];
+    let (all, mut opened) = (stage.story().episodes(), tab.reopened());
     for (at, _) in stage
         .live
         .journal

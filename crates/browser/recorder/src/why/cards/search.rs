@@ -150,13 +150,19 @@ impl Search<'_> {
             C::Confirmed { leader } => self.rule(leader, &|it| matches!(it, E::ReadConfirmed { .. })),
             C::NothingLost { leader, .. } => self.of_state(leader, others::complete_log),
             C::Lost { leader, .. } => self.of_state(leader, others::incomplete_log),
-            C::Done { ref write, .. } => self.application(write, false),
+            // The causes are about the first of the nodes, too.
+            C::Done {
+                ref write, ref nodes, ..
+            } => {
+                let node = self.node(*nodes.first()?).or_else(|| self.best_node())?;
+                self.application(&node, write, false)
+            }
             C::Answered {
                 operation: Operation::Write(ref write),
                 result: Ok(_),
                 detour,
                 ..
-            } => self.application(write, detour == Some(Detour::Repeated)),
+            } => self.application(&self.best_node()?, write, detour == Some(Detour::Repeated)),
             C::Answered {
                 operation: Operation::Read(_),
                 result: Ok(_),
@@ -359,8 +365,7 @@ impl Search<'_> {
     }
 
     /// Returns the rule by which the last entry with this write took effect, or did not do so again.
-    fn application(self, wanted: &Write, is_repeat: bool) -> Option<RuleUse> {
-        let node = self.best_node()?;
+    fn application(self, node: &Node, wanted: &Write, is_repeat: bool) -> Option<RuleUse> {
         let view = node.view();
         let applied = (view.snapshot_index().0 + 1..=view.last_applied.0).rev().map(LogIndex);
         let mut copies = applied.filter_map(|index| match &view.entry(index)?.payload {
