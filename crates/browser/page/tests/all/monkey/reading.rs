@@ -16,6 +16,7 @@ use super::Monkey;
 use super::moves::Move;
 use crate::claims::{Findings, Replay};
 use crate::harms;
+use crate::told_runs::agrees;
 
 const MOVES_A_VISIT: usize = 16;
 const MOVES: [Move; 12] = [
@@ -151,7 +152,11 @@ impl Monkey {
                 );
             }
             replay.judge(&self.page.model, findings);
-            if matches!(self.page.model.shown_sentence().unwrap().claim, Claim::Found(_)) {
+            let (claim, cluster) = (self.page.model.shown_sentence().unwrap().claim, self.page.model.shown());
+            // A node runs only some time after the click that starts it.
+            let fits = matches!(claim, Claim::Start { .. }) || agrees(&claim, cluster);
+            findings.require(fits, "sentence", &|| format!("{claim:?}"));
+            if matches!(claim, Claim::Found(_)) {
                 self.judge_harm(findings);
             }
         }
