@@ -42,6 +42,7 @@ mod walk_back;
 mod wording;
 
 use node::protocol::NodeEvent;
+use page_protocol::restates_rule;
 use raft_core::{Instant, NodeId, Role, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
@@ -340,7 +341,11 @@ impl Story {
         self.close(at, cluster);
         self.tell_unprompted(at, cluster, true);
         if let Some(claim) = violation {
-            self.add_closed(at, "violation", "A guarantee is violated", self.recall(cluster));
+            let heading = match claim {
+                Claim::Violated { guarantee, .. } if restates_rule(guarantee) => "A node takes a wrong step",
+                _ => "A guarantee is violated",
+            };
+            self.add_closed(at, "violation", heading, self.recall(cluster));
             self.add_sentence(at, cluster.term(), claim);
         }
         self.episodes

@@ -613,7 +613,15 @@ fn a_failure_is_told_up_to_its_violation() {
         let violated = violation.at;
         let last = told.episodes.last().unwrap();
         assert_eq!((told.until, last.began), (violated, violated));
-        assert_eq!(last.heading, "A guarantee is violated");
+        let is_step = page_protocol::restates_rule(violation.guarantee);
+        assert_eq!(
+            last.heading,
+            if is_step {
+                "A node takes a wrong step"
+            } else {
+                "A guarantee is violated"
+            }
+        );
         assert!(told.episodes.len() > 1);
         let [Sentence { claim, .. }] = &last.sentences[..] else {
             panic!("{last:?}")

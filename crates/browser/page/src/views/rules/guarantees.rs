@@ -5,6 +5,7 @@ use raft_core::Source;
 use trace::Guarantee;
 
 use crate::state::panel::Panel;
+use crate::state::rules::verdict::VerdictClaim;
 use crate::views::common::dialog::{GUARANTEES as DIALOG, close};
 use crate::views::common::widgets::{act, panel_text};
 
@@ -91,6 +92,9 @@ pub(crate) fn Guarantees() -> impl IntoView {
             ),
         };
         match (&verdict.violation, &verdict.unjudged) {
+            (Some(violation), _) if matches!(VerdictClaim::of(verdict), VerdictClaim::WrongStep(..)) => {
+                format!("A node took a wrong step: {violation}.")
+            }
             (Some(violation), _) => format!("A guarantee was violated: {violation}."),
             (None, Some(why)) => format!("This run cannot be checked: {why}."),
             (None, None) => format!(
