@@ -74,7 +74,7 @@ fn the_simple_layout_in_german_meets_no_english_text() {
             if page.eval("return window.clicked.includes('Regel')") == true {
                 crate::dares::waits_with(page, "Du bist am Zug.");
                 page.click("[data-do=dare-show]");
-                crate::dares::waits_with(page, "ist es weg.");
+                crate::dares::waits_with(page, "fehlt aber in der Warteschlange");
                 shows(page, ".lesson", "Dieselben Züge mit der Regel");
                 page.click(".lesson .close");
             }

@@ -67,7 +67,7 @@ pub enum Position {
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&match self {
-            Position::Divided { item } => format!("You have your “ok” for {item}, and each side has a leader."),
+            Position::Divided { item } => format!("{item} is confirmed, and each side has a leader."),
             Position::Confirmed { item, disks, all } => {
                 format!("You have your “ok” for {item}. It is on {disks} of {all} disks.")
             }
