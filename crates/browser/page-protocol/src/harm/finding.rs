@@ -88,6 +88,10 @@ impl fmt::Display for Finding {
             Finding::WrongStep { check, detail } => (check, detail),
         };
         f.write_str(&match check {
+            // The checker says "changed" also of a vote that the node has only forgotten.
+            Check::Guarantee(node, Guarantee::OneVoteATerm) if detail.contains("changed") => {
+                violation_text(Guarantee::OneVoteATerm, *node, None)
+            }
             _ if detail.split(' ').count() <= DETAIL_WORDS_MAX => format!("Wrong step: {detail}."),
             Check::Rule(node, rule) => {
                 format!("Wrong step: {node} breaks the rule “{}”.", trace::rules::title(*rule))
@@ -98,9 +102,6 @@ impl fmt::Display for Finding {
             Check::Guarantee(Some(node), Guarantee::AcknowledgedIsDurable) => {
                 format!("Wrong step: {node} answers before its disk has what it promises.")
             }
-            Check::Guarantee(_, Guarantee::LeaderCompleteness) => {
-                "Wrong step: a leader lacks an entry that was committed in an earlier term.".to_owned()
-            }
             Check::Guarantee(node, guarantee) => violation_text(*guarantee, *node, None),
         })
     }
@@ -108,6 +109,16 @@ impl fmt::Display for Finding {
 
 /// Returns the sentence about a violation on a node. A `rival` has won the same term before.
 pub fn violation_text(guarantee: Guarantee, node: Option<NodeId>, rival: Option<NodeId>) -> String {
+    match (guarantee, node) {
+        // The node can be the one that commits the entry.
+        (Guarantee::LeaderCompleteness, _) => {
+            return "Wrong step: a leader lacks an entry that was committed in an earlier term.".to_owned();
+        }
+        (Guarantee::OneVoteATerm, Some(node)) => {
+            return format!("Wrong step: {node} does not keep its vote for the whole term.");
+        }
+        _ => {}
+    }
     let (is_step, guarantee) = (restates_rule(guarantee), guarantee.name());
     match (node, rival) {
         (Some(node), Some(rival)) => format!("{node} wins a term that {rival} has won. That violates “{guarantee}”."),

@@ -72,7 +72,10 @@ impl fmt::Display for Cost {
         if self.is_election {
             write!(f, "Elected after {ms} ms and {messages} messages about votes.")
         } else {
-            write!(f, "Committed after {ms} ms and {messages} messages about this entry.")
+            write!(
+                f,
+                "Committed {ms} ms after the call, with {messages} messages about this entry."
+            )
         }
     }
 }

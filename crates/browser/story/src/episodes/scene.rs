@@ -196,7 +196,8 @@ impl Telling<'_> {
         let claim = match gesture.first {
             ToldAct::Crash(id) if all(&|node| !node.runs()) => Some(Claim::Gone {
                 led: nodes.len() == 1 && Some(id) == leader && cluster.members_only().count() > 1,
-                keeps_disk: all(&keeps_log),
+                // Without this rule, a node shows entries as stored that it has not flushed.
+                keeps_disk: all(&keeps_log) && cluster.rules.wait_for_fsync,
                 nodes,
             }),
             ToldAct::Wipe(_) if all(&|node| !node.runs()) => Some(Claim::Wiped { nodes }),

@@ -49,7 +49,7 @@ fn text(claim: &Claim) -> String {
         C::Links { cut: 0 } => "All links carry messages again.".to_owned(),
         C::Links { cut: 1 } => "One link is cut now. Messages get lost there.".to_owned(),
         C::Links { cut } => format!("{cut} links are cut now. Messages get lost there."),
-        C::Split { sides } => format!("The network is cut into {sides} sides. No message crosses the wall."),
+        C::Split { sides } => format!("The network is cut into {sides} sides. No message passes between them."),
         C::LeaderSplitOff { leader, count, all } => {
             format!("The network is cut. {leader} leads, but its side has only {count} of {all} nodes.")
         }
@@ -423,7 +423,9 @@ fn text(claim: &Claim) -> String {
             let place = on_nodes(nodes.len());
             match &items[..] {
                 _ if *has_others => format!("Nothing is lost: queue {qid} is whole {place}."),
-                _ if *size > items.len() as u64 => format!("Nothing is lost: all {size} items are {place}."),
+                _ if *size > items.len() as u64 => {
+                    format!("Nothing is lost: all {size} items are {place}.")
+                }
                 [item] => format!("Nothing is lost: {item} is {place}."),
                 _ => format!("Nothing is lost: {} are {place}.", listed(items)),
             }

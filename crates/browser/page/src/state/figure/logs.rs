@@ -38,6 +38,8 @@ fn look_of(node: &Node) -> (Colour, bool, Colour) {
 /// Returns the term of a node, or why it does not work.
 fn state_of(node: &Node) -> String {
     match node.role() {
+        // It may not have started yet.
+        None if node.term().0 == 0 => "not running".to_owned(),
         None => "crashed".to_owned(),
         Some(_) if node.paused => "paused".to_owned(),
         Some(_) => node.term().to_string(),

@@ -128,7 +128,7 @@ pub(super) fn section() -> AnyView {
     view! {
         <section class="setup-entries">
             <h3>{report_text(heading)}</h3>
-            <p class="hint" hidden=unless(has_doomed)>"The crossed-out entries are doomed. The other outlined ones may still be committed."</p>
+            <p class="hint" hidden=unless(has_doomed)>"A crossed-out entry is doomed. One that is only outlined may still be committed."</p>
             <div class="setup-grid" on:keydown=widgets::on(|event| follow_arrow(&event).unwrap_or_default())>
                 <div aria-hidden="true"><span></span><div>{numbered(longest, |at| view! { <span>{at + 1}</span> }.into_any())}</div></div>
                 {numbered(|report| report.given.nodes.len(), node_row)}

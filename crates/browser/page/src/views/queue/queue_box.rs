@@ -98,7 +98,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             <h3 hidden=source.flag(has_several)>{title}</h3>
             <select aria-label="The queue" hidden=source.flag(move |screen| !has_several(screen)) on:change=choose>{choices}</select>
             <div class="queue-items" hidden=source.flag(is_gone) on:click=widgets::on(move |event| if source.is_page() { show_all(&event) })>{items}</div>
-            <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has it in memory. Only the logs are left."</p>
+            <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has the queue in memory. Only the logs are left."</p>
         </div>
     }
 }

@@ -109,11 +109,12 @@ fn paint_mark(context: &CanvasRenderingContext2d, mark: CutMark, count: usize, w
     /// A line, from one place to another. Each is so far along the link and so far across it, in sizes of the mark.
     type Stroke = [(f64, f64); 2];
     const CROSS: &[Stroke] = &[[(-1.0, -1.0), (1.0, 1.0)], [(-1.0, 1.0), (1.0, -1.0)]];
+    /// It ends before the middle, where a lost message has its own mark.
     const ARROW_AND_BAR: &[Stroke] = &[
-        [(-3.0, 0.0), (0.6, 0.0)],
-        [(-0.5, -0.9), (0.6, 0.0)],
-        [(-0.5, 0.9), (0.6, 0.0)],
-        [(1.3, -1.4), (1.3, 1.4)],
+        [(-5.4, 0.0), (-2.6, 0.0)],
+        [(-3.7, -0.9), (-2.6, 0.0)],
+        [(-3.7, 0.9), (-2.6, 0.0)],
+        [(-1.9, -1.4), (-1.9, 1.4)],
     ];
     let (from, to, strokes) = match mark {
         CutMark::Both(one, other) => (one, other, CROSS),

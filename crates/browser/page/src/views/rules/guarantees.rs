@@ -18,7 +18,7 @@ const GUARANTEES: [(Guarantee, &str, Source); 13] = [
     ),
     (
         Guarantee::OneVoteATerm,
-        "A node votes at most once in a term, even after a crash.",
+        "A node keeps its vote for the whole term, even after a crash.",
         Source::Elections,
     ),
     (

@@ -154,6 +154,11 @@ fn label(side: &SideClaim, sides: &[SideClaim]) -> Item {
     } else {
         ("side-size few", "too few")
     };
+    let class = if side.border == Border::Marks {
+        format!("{class} scattered")
+    } else {
+        class.to_owned()
+    };
     let verdict = match side.border {
         // No wall shows which nodes are meant.
         Border::Marks => format!(
