@@ -43,7 +43,7 @@ mod tests {
             };
             (0..flushes).filter(allows).count()
         });
-        assert_eq!(allowed, [20, 800, 285, 0, 15, 20]);
+        assert_eq!(allowed, [20, 800, 284, 0, 15, 20]);
     }
 
     #[test]

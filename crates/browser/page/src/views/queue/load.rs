@@ -26,7 +26,12 @@ pub(crate) fn Load() -> impl IntoView {
     let number = move |range: Range, value: fn(&mut Plan) -> &mut u32| {
         field::number(
             range,
-            Box::new(move || f64::from(*value(&mut plan.get()))),
+            Box::new(move || {
+                // The signal follows only in the next frame, and the field would show the old number until then.
+                plan.track();
+                let mut present = model().load().plan;
+                f64::from(*value(&mut present))
+            }),
             Box::new(move |typed| change(&|plan| *value(plan) = typed as u32)),
         )
     };
