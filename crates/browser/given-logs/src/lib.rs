@@ -26,6 +26,7 @@ mod history;
 mod obstacle;
 mod parse;
 mod plan;
+mod possible;
 mod reign;
 mod report;
 mod safety;

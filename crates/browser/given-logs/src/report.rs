@@ -1,61 +1,17 @@
 //! Puts the answers about given logs together.
 
-use page_protocol::{Fate, GivenLogs, GivenNode, LogsReport};
+use page_protocol::{Fate, GivenLogs, LogsReport};
 
-use crate::details::{self, final_term, has_details, leader_has_lost_entries};
+use crate::details::{final_term, has_details, leader_has_lost_entries};
 use crate::director::Director;
 use crate::disks::raised_term;
-use crate::history::{self, DECIDED_NODES_MAX};
-use crate::obstacle::{Obstacle, check_form};
+use crate::obstacle::Obstacle;
 use crate::plan::Turn;
-use crate::reign::{Reign, logs_of};
-use crate::safety::{Future, keeping, overwriting, takeovers};
+use crate::possible::{UNDECIDED, in_words, judge, judge_with_details, possible_with_details};
+use crate::reign::Reign;
+use crate::safety::{Future, keeping, overwriting};
 use crate::votes::candidacies;
 use crate::witness::{empty_cluster, find_way};
-
-const UNDECIDED: &str = "No run to these logs was found. That proves them impossible only for up to 7 nodes.";
-pub(crate) const DETAILS_UNDECIDED: &str = "The entries alone can occur. For the given terms, votes and commit indexes, neither a run nor a contradiction was found.";
-
-/// The past and the futures of entries that can occur.
-pub(crate) struct Possible {
-    pub(crate) history: Vec<Reign>,
-    takeovers: Vec<(usize, Future)>,
-}
-
-/// Judges the entries. Of the rest, it finds only plain contradictions. Returns `None` if the entries cannot be judged.
-fn judge(given: &GivenLogs) -> Result<Option<Possible>, Obstacle> {
-    check_form(given)?;
-    let logs = logs_of(given);
-    let history = match history::find(&logs) {
-        Ok(history) => history,
-        Err(_) if logs.len() > DECIDED_NODES_MAX => return Ok(None),
-        Err(lost) => return Err(Obstacle::of_election(&logs, &lost)),
-    };
-    let takeovers = takeovers(&logs, history.last().map_or(0, |reign| reign.term));
-    for (row, GivenNode { log, commit, .. }) in given.nodes.iter().enumerate() {
-        if let Some(commit) = commit.filter(|commit| overwriting(&takeovers, &log[..*commit]).is_some()) {
-            let why = format!(
-                "Entry {commit} is given as committed, but a node without it can still win a later term. A leader has every entry that was committed in an earlier term (Leader Completeness, §5.4)."
-            );
-            return Err(Obstacle::new(why, [(row, commit)]));
-        }
-    }
-    Ok(Some(Possible { history, takeovers }))
-}
-
-fn judge_with_details(given: &GivenLogs) -> Result<Option<Possible>, Obstacle> {
-    judge(given).and_then(|possible| details::check(given).map(|()| possible))
-}
-
-fn in_words(judged: Result<Option<Possible>, Obstacle>) -> Result<Possible, String> {
-    let possible = judged.map_err(|obstacle| obstacle.why)?;
-    possible.ok_or_else(|| UNDECIDED.to_owned())
-}
-
-/// Returns the past and the futures of the entries, unless something that was given is known to be impossible.
-pub(crate) fn possible_with_details(given: &GivenLogs) -> Result<Possible, String> {
-    in_words(judge_with_details(given))
-}
 
 /// Checks that a lesson can start from logs of [`crate::parse()`]. It needs no run to their terms, votes and commit indexes, so the
 /// lesson files of all releases pass.

@@ -7,8 +7,8 @@ use sim::{Move, Scenario};
 use crate::details::has_details;
 use crate::director::{DISAGREES, Director};
 use crate::plan::{self, Turn};
+use crate::possible::{DETAILS_UNDECIDED, possible_with_details};
 use crate::reign::{Reign, id_of, logs_of};
-use crate::report::{DETAILS_UNDECIDED, possible_with_details};
 use crate::safety::{keeping, overwriting, takeovers};
 
 /// The time between two moves, unless there are too many for [`MOVES_TAKE_MAX`].

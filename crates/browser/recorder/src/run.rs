@@ -12,6 +12,7 @@ pub(crate) mod findings;
 mod in_progress;
 mod journal;
 mod linked;
+mod network;
 mod packed_log;
 pub(crate) mod scenario_cuts;
 pub(crate) mod verdict;
@@ -20,7 +21,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use netem::LinkSettings;
 use page_protocol::{Evidence, LIVE, RunId, Verdict};
 use raft_core::{Duration, Instant, MEMBERS_MAX, NodeId, Rule};
 use sim::checked_run::CheckedRun;
@@ -518,16 +518,6 @@ impl Run {
                 _ => return None,
             };
             Some((at, self.faults.about(fault)?.to_owned(), text))
-        })
-    }
-
-    /// Returns the settings of the simulated network, if the run is a scenario. The nodes themselves do not know them.
-    pub(crate) fn links(&self) -> Option<LinkSettings> {
-        let settings = &self.scenario.as_ref()?.settings;
-        Some(LinkSettings {
-            delay_us: settings.delay_us,
-            jitter_us: settings.jitter_us,
-            ..LinkSettings::PERFECT
         })
     }
 

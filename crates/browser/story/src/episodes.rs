@@ -27,6 +27,7 @@ mod headline;
 mod ledger;
 mod links;
 mod load;
+mod log_ends;
 mod news;
 mod reader;
 mod recall;
@@ -197,15 +198,15 @@ impl Story {
         next
     }
 
-    /// Adds what the checkers have found in the live run, as far as the story has come. Reports whether it has added a sentence.
-    pub(crate) fn tell_findings(&mut self, findings: &[(Instant, page_protocol::Finding)], now: Instant) -> bool {
+    /// Returns the episodes, for what the checkers find in them, and the instant up to which the story has come.
+    pub(crate) fn told_so_far(&mut self, now: Instant) -> (&mut Vec<Episode>, Option<Instant>) {
         let last = self.episodes.last().map(Episode::last_instant);
         let until = if self.is_watching() || self.is_open() {
             last
         } else {
             Some(now)
         };
-        crate::harm::tell_new(&mut self.episodes, findings, until)
+        (&mut self.episodes, until)
     }
 
     /// Notes that a person has taken a rule away, so that this is not suggested again.

@@ -115,7 +115,8 @@ impl Teller {
 
     /// Adds what the checkers have found up to the last instant that was told. Reports whether the story has changed.
     pub fn tell_findings(&mut self, findings: &[(Instant, page_protocol::Finding)]) -> bool {
-        self.story.tell_findings(findings, self.now)
+        let (episodes, until) = self.story.told_so_far(self.now);
+        crate::harm::tell_new(episodes, findings, until)
     }
 
     fn next_instant(&self) -> Option<Instant> {

@@ -89,7 +89,7 @@ impl fmt::Display for Finding {
         };
         f.write_str(&match check {
             // The checker says "changed" also of a vote that the node has only forgotten.
-            Check::Guarantee(node, Guarantee::OneVoteATerm) if detail.contains("changed") => {
+            Check::Guarantee(node, Guarantee::OneVoteATerm) if detail.contains("changed its vote") => {
                 violation_text(Guarantee::OneVoteATerm, *node, None)
             }
             _ if detail.split(' ').count() <= DETAIL_WORDS_MAX => format!("Wrong step: {detail}."),

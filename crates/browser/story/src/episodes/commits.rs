@@ -1,9 +1,9 @@
 //! Tells the commits that a reader does not expect: those of a replaced leader, and those of a leader that reaches no majority.
 
-use ftqueue::{Command, Write};
-use raft_core::{LogIndex, NodeId, Payload, Role};
+use raft_core::{LogIndex, NodeId, Role};
 
 use super::claim::Claim;
+use super::ledger::write_at;
 use super::news::Step;
 use super::scene::{Rank, Telling};
 use crate::cluster::{Cluster, Node};
@@ -72,14 +72,6 @@ pub(super) fn commit_claims(cluster: &Cluster, leader: &Node, step: &Step, is_wa
             .map(|node| Claim::SuccessorHas { node: node.id, index }),
     );
     claims
-}
-
-/// Returns the write of an entry, if it has one.
-pub(super) fn write_at(node: &Node, index: LogIndex) -> Option<&Write> {
-    match &node.entry(index)?.payload {
-        Payload::Command(Command::Write { write, .. }) => Some(write),
-        _ => None,
-    }
 }
 
 /// Returns the last entry that a node has confirmed to a leader.

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use ftqueue::{Command, Sequence, SessionId, Write};
 use raft_core::{Entry, Instant, LogIndex, Payload, Term};
 
-use super::commits::write_at;
 use crate::cluster::{Cluster, Node};
 
 /// The most writes that are remembered, and the most entries of a node that one call reads. A log loses its end first,
@@ -149,5 +148,13 @@ impl Ledger {
     /// Notes that a write may be lost. No later check finds a leader whole.
     pub(super) fn doubt(&mut self, now: Instant) {
         self.doubtful_since.get_or_insert(now);
+    }
+}
+
+/// Returns the write of an entry, if it has one.
+pub(super) fn write_at(node: &Node, index: LogIndex) -> Option<&Write> {
+    match &node.entry(index)?.payload {
+        Payload::Command(Command::Write { write, .. }) => Some(write),
+        _ => None,
     }
 }

@@ -1,33 +1,16 @@
 //! Tells each new entry of a run that consists of single steps, such as the way to given logs. No client explains its entries.
 
-use raft_core::{Duration, LogIndex, NodeId, Role, Term};
+use raft_core::{Duration, Role};
 
 use super::claim::Claim;
+use super::log_ends::log_ends;
 use super::scene::{Rank, Telling};
-use crate::cluster::Cluster;
 use crate::journal::ToldAct;
 
 /// With so slow a heartbeat, no timer runs out by itself: a search or a script makes each step.
 const HEARTBEAT_OF_STEPS: Duration = Duration::from_millis(40_000);
-/// So many entries at the end of each log are compared.
-const COMPARED_MAX: u64 = 64;
 /// The most sentences of each kind in one episode.
 const SENTENCES_MAX: usize = 32;
-
-/// The last entries of all logs.
-pub(super) type LogEnds = Vec<(NodeId, LogIndex, Term)>;
-
-/// Returns the last entries of all logs, in ascending order.
-pub(super) fn log_ends(cluster: &Cluster) -> LogEnds {
-    let mut all = Vec::new();
-    for node in cluster.nodes() {
-        let last = node.last_index().0;
-        for index in (last.saturating_sub(COMPARED_MAX)..=last).map(LogIndex) {
-            all.extend(node.entry(index).map(|entry| (node.id, index, entry.term)));
-        }
-    }
-    all
-}
 
 impl Telling<'_> {
     /// Reports whether the episode is such a step. An action of the person gets its usual story.
