@@ -180,7 +180,7 @@ impl Oracle<'_> {
                         if *to == leader && summary.term() == own.term && !matches!(summary, MessageSummary::StaleTerm { .. }))
                 })
             };
-            truth::is_quorum(&own.configuration, false, &|id| id == leader || accepts(id))
+            truth::is_quorum(&own.configuration, false, |id| id == leader || accepts(id))
         })
     }
 }
