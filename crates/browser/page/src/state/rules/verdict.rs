@@ -96,7 +96,7 @@ pub fn pills(verdict: &Verdict) -> Vec<VerdictBadge> {
             let why = first.map_or(format!("at {at}"), |first| {
                 format!("at {at} · {}", failed(first.guarantee))
             });
-            let title = harm.to_string().trim_end_matches('.').to_owned();
+            let title = first.map_or(harm.headline().to_owned(), ToString::to_string);
             return broken(at, "✗ harm", harm.headline().to_owned(), why, Some(title));
         }
         VerdictClaim::LostWrite(at, write) => {
