@@ -19,7 +19,7 @@ pub struct Quorum {
 /// One sentence about an election. Each variant's comment names its fields in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ElectionClaim {
-    /// The election is no longer recorded.
+    /// The election is no longer recorded. Or a rule is off, and the winner never stood for this term.
     TooOld,
     /// The previous leader asked the winner to start the election.
     Chosen(NodeId, NodeId),
@@ -90,7 +90,9 @@ impl Display for Quorum {
 impl Display for ElectionClaim {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match *self {
-            ElectionClaim::TooOld => f.write_str("This election is older than the recorded part of the run."),
+            ElectionClaim::TooOld => {
+                f.write_str("The recorded part of the run does not have the start of this election.")
+            }
             ElectionClaim::Chosen(leader, winner) => {
                 write!(
                     f,

@@ -231,6 +231,10 @@ impl Review {
             C::Written { leader, index, .. } => format!("{leader} stores entry {index}."),
             C::Committed { leader, .. } | C::Commits { leader, .. } => format!("{leader} commits"),
             C::CannotCommit { leader, index, .. } => format!("{leader} does not commit entry {index} "),
+            // With a rule off, it only believes that.
+            C::Confirmed { leader } if tab.panel.ablation.rules != raft_core::Rules::default() => {
+                format!("{leader} believes that it still leads")
+            }
             C::Confirmed { leader } => format!("{leader} knows that it still led"),
             C::StepsDown { node, .. }
             | C::HandsOver { from: node, .. }

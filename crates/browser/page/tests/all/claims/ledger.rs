@@ -62,6 +62,8 @@ pub(super) struct Ledger {
     /// The other entries that nodes have taken for committed at these indexes. Only harm leads to one.
     rivals: BTreeSet<(LogIndex, Term)>,
     pub(super) commits: Vec<Commit>,
+    /// The decisions about elections. A node that goes on after a pause can make and outdate one within an instant, so no state shows it.
+    pub(super) decisions: Vec<(Instant, NodeId, Event)>,
     /// The last entry that a leader committed in its own term, with copies on a majority.
     pub(super) counted: LogIndex,
     /// The leader that committed the last entry, as long as it has had this entry ever since.
@@ -223,6 +225,15 @@ impl Ledger {
                 RunEventKind::Violated { .. } => self.is_violated = true,
                 RunEventKind::Reported {
                     node,
+                    event:
+                        NodeEvent::Raft(
+                            decision @ (Event::BecameLeader { .. }
+                            | Event::BecameCandidate { .. }
+                            | Event::VoteRefused { .. }),
+                        ),
+                } => self.decisions.push((at, *node, decision.clone())),
+                RunEventKind::Reported {
+                    node,
                     event: NodeEvent::Raft(Event::CommitAdvanced { to, copies, .. }),
                 } if !copies.is_empty() => {
                     if let Some((_, before)) = before.iter().find(|(id, _)| id == node) {
@@ -331,8 +342,21 @@ impl Ledger {
 
     /// Reports whether a log lacks one of the first committed entries, up to an index.
     pub(super) fn lacks_committed(&self, state: &State, last: LogIndex) -> bool {
+        // Two leaders of one term give different entries the same index and term.
+        let mut knowing = self
+            .ids
+            .iter()
+            .flat_map(|id| self.states(*id))
+            .filter(|it| it.status.commit_index >= last);
+        let has_twin = knowing.any(|it| {
+            it.entry(last)
+                .zip(state.entry(last))
+                .is_some_and(|(one, other)| one != other)
+        });
         let mut first = (1..=last.0).map(LogIndex).zip(&self.committed);
-        first.any(|(index, term)| !state.has(index, *term)) || self.rivals.iter().any(|it| !state.has(it.0, it.1))
+        first.any(|(index, term)| !state.has(index, *term))
+            || self.rivals.iter().any(|it| !state.has(it.0, it.1))
+            || has_twin
     }
 
     pub(super) fn had_flushed(&self, id: NodeId, index: LogIndex, term: Term, by: Instant) -> bool {

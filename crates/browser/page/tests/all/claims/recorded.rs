@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use node::clock::{Clock, ClockSetting};
 use node::protocol::Status;
-use raft_core::{Duration, Instant, NodeId, Role, Standing, Term, VoteRefusal};
+use raft_core::{Duration, Event, Instant, NodeId, Role, Standing, Term, VoteRefusal};
 use recorder::Recorder;
 use recorder::claims::{ElectionClaim, Obstacle};
 use timeline::{EventIndex, Mark, MarkKind, Subject};
@@ -34,6 +34,14 @@ fn reigns(ledger: &Ledger) -> Vec<(Instant, NodeId, Term, Instant)> {
             }
         }
     }
+    for (at, id, decision) in &ledger.decisions {
+        if let Event::BecameLeader { term, .. } = *decision
+            && ledger.truth.at(*id, *at).is_some_and(|it| it.term > term)
+            && !reigns.iter().any(|it| (it.1, it.2) == (*id, term))
+        {
+            reigns.push((*at, *id, term, *at));
+        }
+    }
     reigns.sort();
     reigns
 }
@@ -55,7 +63,7 @@ pub(super) fn gaps(timeline: &EventIndex, end: Instant, ledger: &Ledger, finding
 
 /// Judges what each mark of the timeline says of its node.
 pub(super) fn marks(timeline: &EventIndex, end: Instant, ledger: &Ledger, findings: &mut Findings) {
-    for mark in timeline.marks_within(Instant(0), end) {
+    for mark in timeline.marks_within(Instant(0), end).filter(|mark| mark.at < end) {
         let states = || ledger.truth.during(mark.node, mark.at, mark.at);
         // A node can crash in the instant of its step.
         let is = |test: &dyn Fn(&Status) -> bool| states().any(|state| state.is_none_or(test));
@@ -88,7 +96,7 @@ pub(super) fn marks(timeline: &EventIndex, end: Instant, ledger: &Ledger, findin
             MarkKind::Truncated { from } => is(&|it| it.last_index >= from),
             MarkKind::Configured { index, .. } => is(&|it| it.configuration_index >= index),
             MarkKind::LostMajority { .. } | MarkKind::Resigned => is(&|it| it.role != Role::Leader),
-            MarkKind::Transfers { to, .. } => is(&|it| it.transfer_to == Some(to)),
+            MarkKind::Transfers { to, .. } => is(&|it| it.transfer_to == Some(to) || it.role != Role::Leader),
             MarkKind::Stretched { tenths } => is(&|it| it.stretch_tenths == tenths),
             MarkKind::Rejoined => is(&|it| !it.is_rejoining),
             MarkKind::Synced { .. } | MarkKind::TransferFailed(_) => is(&|_| true),
@@ -144,7 +152,9 @@ pub(super) fn judge(
         let are_named = rivals
             .iter()
             .all(|id| claims.contains(&ElectionClaim::AlsoWon(*id, term)));
-        findings.require(are_named, "election", &|| format!("Rivals {rivals:?} in {claims:?}"));
+        findings.require(are_named || claims == [ElectionClaim::TooOld], "election", &|| {
+            format!("Rivals {rivals:?} in {claims:?}")
+        });
     }
     for commit in ledger.commits.iter().rev().take(COMMITS_MAX) {
         findings.place.2 = commit.at;
@@ -168,8 +178,22 @@ fn holds(ledger: &Ledger, claim: ElectionClaim, (winner, won): (NodeId, Term)) -
             (it.role, it.term.next()) == (Role::Leader, won) && (it.transfer_to == Some(winner) || has_left)
         })
     };
+    let is_unseen_refusal = |voter, said| {
+        ledger.decisions.iter().any(|(at, id, decision)| {
+            let has_gone_on = || {
+                ledger
+                    .truth
+                    .at(voter, Instant(at.0.saturating_sub(1)))
+                    .is_some_and(|it| it.paused)
+            };
+            *id == voter && matches!(decision, Event::VoteRefused { reason, .. } if *reason == said) && has_gone_on()
+        })
+    };
     match claim {
-        ElectionClaim::TooOld => false,
+        ElectionClaim::TooOld => !ledger
+            .decisions
+            .iter()
+            .any(|it| it.1 == winner && it.2 == Event::BecameCandidate { term: won }),
         ElectionClaim::Chosen(leader, chosen) => chosen == winner && hands_over(leader),
         ElectionClaim::AlsoWon(id, term) => id != winner && term == won && was(id, Role::Leader, term),
         ElectionClaim::Stood(id, term, got, needed) => {
@@ -195,6 +219,7 @@ fn holds(ledger: &Ledger, claim: ElectionClaim, (winner, won): (NodeId, Term)) -
                         .is_none_or(|it| (it.term, it.voted_for) == (won, Some(candidate)))
             })
         }
+        ElectionClaim::Refused(voter, _, reason) if is_unseen_refusal(voter, reason) => true,
         ElectionClaim::Refused(voter, _, reason) => ever(ledger, voter, |it| match reason {
             VoteRefusal::StaleTerm { ours } => it.term == ours,
             VoteRefusal::AlreadyVoted { voted_for } => it.voted_for == Some(voted_for),
