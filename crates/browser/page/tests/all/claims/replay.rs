@@ -6,7 +6,7 @@ use ftqueue::Operation;
 use node::record::Step;
 use node::{Epoch, Node, NodeOutbox};
 use page::model::Model;
-use raft_core::{Instant, NodeId};
+use raft_core::{Event, Instant, NodeId, Term};
 use recorder::RunPart;
 use story::call_name;
 use story::journal::just_before;
@@ -75,6 +75,12 @@ impl Replay {
         }
         oracle::judge(model.shown(), at, &self.ledger, &mut self.promises, findings);
         self.judge_tickets(model, findings);
+    }
+
+    /// Reports whether a node has won a term at exactly this instant. It can have heard of a later one in the same instant.
+    pub(crate) fn has_won_at(&self, at: Instant, id: NodeId, won: Term) -> bool {
+        let mut own = self.ledger.decisions.iter().filter(|it| (it.0, it.1) == (at, id));
+        own.any(|it| matches!(it.2, Event::BecameLeader { term, .. } if term == won))
     }
 
     /// A ticket stands for a call from its click to its answer. The call can still wait for a client or for its queue.

@@ -153,8 +153,12 @@ impl Monkey {
             }
             replay.judge(&self.page.model, findings);
             let (claim, cluster) = (self.page.model.shown_sentence().unwrap().claim, self.page.model.shown());
-            // A node runs only some time after the click that starts it.
-            let fits = matches!(claim, Claim::Start { .. }) || agrees(&claim, cluster);
+            let fits = match claim {
+                // A node runs only some time after the click that starts it.
+                Claim::Start { .. } => true,
+                Claim::Wins { leader, term, .. } if replay.has_won_at(self.page.model.shown_at(), leader, term) => true,
+                _ => agrees(&claim, cluster),
+            };
             findings.require(fits, "sentence", &|| format!("{claim:?}"));
             if matches!(claim, Claim::Found(_)) {
                 self.judge_harm(findings);
