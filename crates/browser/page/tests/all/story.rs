@@ -36,7 +36,7 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests have them: `Protects`, which needs a rule off, is in those of the dares.
-const NOT_DRAWN: [&str; 16] = [
+const NOT_DRAWN: [&str; 17] = [
     "LinkedOnly",
     "Mended",
     "Set",
@@ -51,6 +51,7 @@ const NOT_DRAWN: [&str; 16] = [
     "Stretched",
     "Unseen",
     "Violated",
+    "Found",
     "InLine",
     "Cancelled",
 ];
