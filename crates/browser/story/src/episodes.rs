@@ -9,7 +9,7 @@
 //! An episode does not follow a script for its action. It tells whatever matters until the cluster has settled, has no
 //! majority, or takes too long. So a new action can close it at any time: calls and changes of the members that are still
 //! open pass to the next episode, and get their endings there. What ends later gets an episode of its own (`waits`).
-//! The steps that matter get their sentences whoever has caused them: see `commits`, `stale_reads`, `walk_back` and `single_steps`.
+//! Some steps are told even if no click has caused them: see `commits`, `stale_reads`, `walk_back` and `single_steps`.
 //! All sentences are in the order of the run. Details give way when six sentences would not suffice for the outcome (`scene`).
 //!
 //! A [`Teller`](crate::Teller) feeds the story, and a [`Reader`] goes through its sentences one at a time.
@@ -137,7 +137,7 @@ pub struct Episode {
     pub sentences: Vec<Sentence>,
     /// How many sentences it had before the next action cut it short, if one did.
     pub(crate) told_by_itself: Option<usize>,
-    /// The sentences that have a cost, each with that. A position would not do, because harm is told afterwards.
+    /// Each cost, with its sentence. The position of a sentence changes when one about harm is inserted before it.
     pub(crate) costs: Vec<(Sentence, Cost)>,
 }
 

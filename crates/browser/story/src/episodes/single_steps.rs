@@ -18,7 +18,7 @@ impl Telling<'_> {
         self.timing.heartbeat >= HEARTBEAT_OF_STEPS && !self.episode.is_by_person()
     }
 
-    /// Drafts who has added, copied or lost which entries since the last update.
+    /// Drafts sentences about the entries that nodes have added, copied or lost since the last update.
     pub(super) fn draft_entries(&mut self) {
         if !self.is_stepwise() {
             return;

@@ -1,4 +1,4 @@
-//! The step that matters gets its sentence, whoever has caused it. The stage holds each of them against the oracle.
+//! Checks that the story tells steps such as a stale read, even if no click has caused them.
 
 use ftqueue::{Operation, QueueId, Read};
 use page::state::figure::strip::strip;
