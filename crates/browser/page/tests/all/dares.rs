@@ -120,13 +120,12 @@ fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_
         );
         assert!(with[stop].starts_with("The rule says no"), "{context}");
         // At that step, the run without the rule does what the rule is there to prevent.
-        let decided = if rule == Rule::CompareLogsBeforeVoting {
-            "becomes leader"
-        } else {
-            "7"
+        let decided = match rule {
+            Rule::CompareLogsBeforeVoting => "whose log is older than its own",
+            Rule::FullMajority => "commits an entry that no majority has on disk",
+            _ => "7",
         };
-        let is_decided = without[stop].contains(decided) || without[stop].starts_with("Wrong step");
-        assert!(is_decided, "{context}");
+        assert!(without[stop].contains(decided), "{context}");
 
         let mut other = reader(&link(&mut tab, &passage, Some(change)));
         let linked: Option<(Passage, Change)> = decode(&other.ask(&Ask::Linked)).unwrap();
