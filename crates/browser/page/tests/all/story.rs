@@ -324,12 +324,7 @@ fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
                 .map(|text| text.replace(|sign| matches!(sign, '2'..='9'), "2")),
         );
     }
-    assert!(
-        errors.is_empty(),
-        "{} claims are false:\n{}",
-        errors.len(),
-        errors.join("\n")
-    );
+    assert_none_is_false(&errors);
     check_texts(&texts);
 
     let source = include_str!("../../../story/src/episodes/claim.rs")
@@ -371,13 +366,18 @@ fn no_sentence_assumes_a_rule() {
         errors.extend(played.0);
         texts.extend(played.2);
     }
+    assert_none_is_false(&errors);
+    check_texts(&texts);
+}
+
+#[track_caller]
+fn assert_none_is_false(errors: &[String]) {
     assert!(
         errors.is_empty(),
         "{} claims are false:\n{}",
         errors.len(),
         errors.join("\n")
     );
-    check_texts(&texts);
 }
 
 /// Accepts suggestions until the lessons are next, and returns their kinds.
