@@ -103,6 +103,14 @@ impl Clock {
         self.now = self.now.max(sent_at);
     }
 
+    /// Does the same as [`Clock::witness`], even beyond the end of a step. Another clock has had a later end, and has already been there.
+    pub fn catch_up(&mut self, wall_ms: f64, at: Instant) {
+        self.witness(wall_ms, at);
+        if at.since(self.now) <= WITNESS_AHEAD_MAX {
+            self.now = self.now.max(at);
+        }
+    }
+
     /// Returns after how many wall milliseconds to read the clock again, while waiting for a deadline. This can be before the deadline, because
     /// the clock must be read every [`WAKE_MS_MAX`]. Returns `None` if time has stopped, so the deadline does not come.
     pub fn wall_delay_ms(&self, deadline: Instant, wall_ms: f64) -> Option<f64> {

@@ -155,6 +155,15 @@ pub fn message_of(bytes: &[u8]) -> Option<MessageId> {
     (version == PROTOCOL_VERSION).then_some(message)
 }
 
+/// Decodes only the instant at which a frame was sent.
+pub(crate) fn sent_at(bytes: &[u8]) -> Option<Instant> {
+    /// The fields of an [`Envelope`] up to that instant.
+    type Start = (MessageId, Epoch, Instant);
+    let ((.., sent_at), _): (Start, _) =
+        decode_start(PROTOCOL_VERSION, FRAME_BYTES_MAX, split_heading(bytes).1).ok()?;
+    Some(sent_at)
+}
+
 /// Decodes only the term of the message in a frame. Every kind of message starts with it.
 pub fn term_of(bytes: &[u8]) -> Option<Term> {
     /// The fields of an [`Envelope`] before its message, the kind of the message, and its term.

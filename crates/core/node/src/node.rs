@@ -252,7 +252,7 @@ impl Node {
         match input {
             NodeInput::Tick => self.tick(out),
             NodeInput::Arrive { from, bytes } => {
-                self.receive_frame(from, &bytes, out);
+                self.receive_frame(from, &bytes);
                 self.spare_frames.keep(bytes);
             }
             NodeInput::SetLink { peer, settings } => self.set_link(peer, settings),

@@ -1,10 +1,12 @@
 //! The run loop of a node in real time, shared by Web Workers and server processes.
 //!
 //! A turn processes everything that has arrived, flushes once, sends messages and replies, and reports. The order within a turn has
-//! three reasons:
+//! four reasons:
 //!
 //! - *Recorder first:* inputs reach the recorder before any of their effects leave the node or reach its disk. Otherwise other nodes could
 //!   receive messages without a recorded cause, and a killed node could leave data on its disk that the recorder does not know of.
+//! - *Clock before message:* a node that is behind its sender first moves its clock forward. Otherwise an instant of the recording could
+//!   have a message that was not sent yet, and a rollback to it would give one index and term two different entries.
 //! - *Messages before timers:* a host that was stalled must not start an election while its leader's heartbeats wait in its queue.
 //! - *One flush a turn:* a disk can be so slow that a node which only flushed would never read its messages.
 
@@ -187,6 +189,11 @@ impl<P: Platform> RunLoop<P> {
             if let Arrival::Time(at) = arrival {
                 self.clock.witness(self.platform.wall_ms(), at);
                 now = self.now();
+            } else if let Arrival::Frame(from, bytes) = &arrival
+                && let Some(sent_at) = self.node.sent_after(now, *from, bytes)
+            {
+                self.clock.catch_up(self.platform.wall_ms(), sent_at);
+                now = self.now();
             }
             self.handle_arrival(now, arrival);
         }
@@ -321,12 +328,8 @@ impl<P: Platform> RunLoop<P> {
         self.node.handle_input(now, input, &mut self.outbox);
     }
 
-    /// Processes expired timers. A clock that is behind first moves forward to the time of the peers. Otherwise heartbeats would seem to arrive
-    /// after the election timer that they have to restart.
+    /// Processes expired timers.
     fn tick(&mut self) {
-        if let Some(instant) = self.outbox.witnessed.take() {
-            self.clock.witness(self.platform.wall_ms(), instant);
-        }
         let now = self.now();
         self.node.handle_input(now, NodeInput::Tick, &mut self.outbox);
     }

@@ -2,10 +2,11 @@
 
 use ftqueue::Command;
 use netem::LinkSettings;
-use raft_core::{Input, Message, NodeId, Outcome, PENDING_REQUESTS_MAX};
+use raft_core::{Input, Instant, Message, NodeId, Outcome, PENDING_REQUESTS_MAX};
 
 use super::{Node, NodeInput, NodeOutbox, WriteId};
-use crate::codec;
+use crate::codec::{self, Envelope};
+use crate::mark::Heading;
 use crate::protocol::{
     AdminRequest, Arriving, DropReason, MessageAction, MessageId, NodeEvent, Reply, Request, RequestId,
 };
@@ -52,29 +53,45 @@ impl Node {
         }
     }
 
-    /// Checks a frame from a peer and queues its message until it is due.
-    pub(super) fn receive_frame(&mut self, from: NodeId, bytes: &[u8], out: &mut NodeOutbox) {
+    /// Returns the instant at which a frame was sent, if that is after `now` and the node accepts the frame.
+    pub(crate) fn sent_after(&self, now: Instant, from: NodeId, bytes: &[u8]) -> Option<Instant> {
+        codec::sent_at(bytes).filter(|sent_at| *sent_at > now)?;
+        self.check_frame(from, bytes).ok().map(|(_, envelope)| envelope.sent_at)
+    }
+
+    /// Decodes a frame from a peer, or returns why it must be dropped.
+    #[inline]
+    fn check_frame(&self, from: NodeId, bytes: &[u8]) -> Result<(Heading, Envelope), (Option<MessageId>, DropReason)> {
         if !self.raft.accepts_sender(from) {
-            return self.drop_frame(None, from, DropReason::NotAMember);
+            return Err((None, DropReason::NotAMember));
         }
         let (heading, unmarked) = codec::split_heading(bytes);
-        let envelope = match codec::decode_unmarked(unmarked) {
-            Ok(envelope) => envelope,
-            Err(error) => {
-                self.bad_frames = self.bad_frames.saturating_add(1);
-                return self.drop_frame(None, from, DropReason::BadFrame(error.to_string()));
-            }
-        };
+        let envelope =
+            codec::decode_unmarked(unmarked).map_err(|error| (None, DropReason::BadFrame(error.to_string())))?;
         let message = envelope.message;
         if message.from != from {
-            return self.drop_frame(Some(message), from, DropReason::WrongSender { claimed: message.from });
+            return Err((Some(message), DropReason::WrongSender { claimed: message.from }));
         }
         if envelope.epoch != self.epoch() && !self.accepts_any_epoch {
-            return self.drop_frame(Some(message), from, DropReason::OtherEpoch);
+            return Err((Some(message), DropReason::OtherEpoch));
         }
-        out.witnessed = out.witnessed.max(Some(envelope.sent_at));
-        if let Err(reason) = self.inbound.push(heading, envelope, bytes.len()) {
-            self.drop_frame(Some(message), from, reason);
+        Ok((heading, envelope))
+    }
+
+    /// Checks a frame from a peer and queues its message until it is due.
+    pub(super) fn receive_frame(&mut self, from: NodeId, bytes: &[u8]) {
+        match self.check_frame(from, bytes) {
+            Ok((heading, envelope)) => {
+                let message = envelope.message;
+                if let Err(reason) = self.inbound.push(heading, envelope, bytes.len()) {
+                    self.drop_frame(Some(message), from, reason);
+                }
+            }
+            Err((message, reason)) => {
+                let is_bad = matches!(reason, DropReason::BadFrame(_));
+                self.bad_frames = self.bad_frames.saturating_add(is_bad.into());
+                self.drop_frame(message, from, reason);
+            }
         }
     }
 

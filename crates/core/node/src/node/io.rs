@@ -3,7 +3,7 @@
 use std::fmt;
 
 use netem::LinkSettings;
-use raft_core::{Config, ExtendedConfig, Instant, LogIndex, NodeId, Options, Revision, Rules, Term, Timing};
+use raft_core::{Config, ExtendedConfig, LogIndex, NodeId, Options, Revision, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -155,8 +155,6 @@ pub struct NodeOutbox {
     pub replies: Vec<(RequestId, Reply)>,
     /// The node has become leader of this term.
     pub leading: Option<Term>,
-    /// The latest time at which a peer sent a message. A clock that is behind moves forward to it.
-    pub witnessed: Option<Instant>,
 }
 
 /// The log file in which a node continues after a boot.
@@ -182,13 +180,12 @@ impl NodeOutbox {
             frames,
             replies,
             leading,
-            witnessed,
         } = self;
         disk.clear();
         frames.clear();
         replies.clear();
         (*open_disk, *switch_disk) = (None, false);
-        (*sync, *leading, *witnessed) = (None, None, None);
+        (*sync, *leading) = (None, None);
     }
 }
 

@@ -7,7 +7,7 @@ use node::NodeInput;
 use node::batch::Batch;
 use node::disk::Disk;
 use node::protocol::{Boot, FromNode, Storage, ToNode};
-use node::record::{Durability, TapeSegment};
+use node::record::{Durability, Step, TapeSegment};
 use node::run_loop::{self, Arrival, NextTurn, Platform, RunLoop};
 use node::storage::StorageReadError;
 use raft_core::{Instant, NodeId};
@@ -69,11 +69,22 @@ impl Platform for Ports {
     }
 
     fn record(&mut self, segment: &TapeSegment) {
+        if let TapeSegment::Steps(steps) = segment {
+            steps.iter().for_each(check_cause_is_earlier);
+        }
         self.outbox.segments.set(self.outbox.segments.get() + 1);
         self.outbox.posted.borrow_mut().push(Posted::Recorder {
             boot: self.boot,
             segment: node::codec::encode(segment),
         });
+    }
+}
+
+/// A link, a branch or a rollback can begin at any instant, so no instant may have a message without the step that sends it.
+fn check_cause_is_earlier(step: &Step) {
+    if let Step::Take(at, NodeInput::Arrive { bytes, .. }) = step {
+        let sent_at = node::codec::decode_envelope(bytes).unwrap().sent_at;
+        assert!(sent_at <= *at, "a message of {sent_at} arrives at {at}");
     }
 }
 
