@@ -131,11 +131,11 @@ impl Run {
         for (at, id, decision) in decisions.drain(..) {
             let Some(node) = tape.node(id) else { continue };
             // A recovery begins another history.
-            if self
-                .epoch
-                .replace(node.epoch())
-                .is_some_and(|known| known != node.epoch())
-            {
+            let is_new_history = match self.epoch.replace(node.epoch()) {
+                Some(known) => known != node.epoch(),
+                None => self.branched_from.is_some() && self.recovered_at() == Some(self.left()),
+            };
+            if is_new_history {
                 self.evidence = Default::default();
             }
             match decision {
