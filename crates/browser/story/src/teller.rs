@@ -234,7 +234,11 @@ impl Teller {
             } else {
                 self.story.note_recovery(self.now, &self.cluster);
             }
-            self.cluster.members().into_iter().for_each(|id| self.wipe(id));
+            // The journal goes on with the cuts that hold in the new history.
+            for id in self.cluster.members() {
+                self.wipe(id);
+                self.cluster.set(id, |node| node.cut.clear());
+            }
             self.cluster.forget_configuration();
             // The last reports of this instant get lost.
             self.cluster.flights.unheard_until = self.now + Duration(1);
