@@ -25,8 +25,6 @@ pub(super) struct History {
     topic: Topic,
     /// The value of [`Model::lesson_changes`] at which the topic was last noted.
     lesson_changes: (u32, bool),
-    /// Whether one of the browser's buttons has left a lesson that the recorder has not closed yet.
-    is_closing: bool,
     /// How many clicks on these buttons the recorder has not answered. Until then, it can show what was asked for before.
     on_the_way: u32,
     /// Whether the address has just got a new link. A replay can store a step before the browser reports the new fragment.
@@ -39,9 +37,8 @@ impl Model {
     }
 
     /// Reports whether a step is on its way, or a lesson on its way in or out. The page then passes through states that are no steps.
-    fn is_between_topics(&mut self) -> bool {
-        self.history.is_closing &= self.lesson().is_some();
-        self.history.is_closing || self.awaits_lesson() || self.history.on_the_way > 0
+    fn is_between_topics(&self) -> bool {
+        self.is_lesson_closing() || self.awaits_lesson() || self.history.on_the_way > 0
     }
 
     /// Reports whether the gallery or a lesson has changed since the history has last looked.
@@ -131,9 +128,9 @@ impl Model {
         // `open_fragment` opens such a link.
         let is_new_link = address.step.is_none() && address.fragment.is_some();
         let topic = address.topic();
-        let is_open = topic == self.topic_of_lesson();
+        let is_open = topic == self.topic_of_lesson() && !self.is_lesson_closing();
         let closes_lesson = topic == Topic::Runs && !is_new_link && (!is_open || self.awaits_lesson());
-        (self.history.has_new_link, self.history.is_closing) = (is_new_link, false);
+        self.history.has_new_link = is_new_link;
         self.stop_playing();
         self.close_gallery();
         self.touch();
@@ -161,7 +158,6 @@ impl Model {
             model.history.seen = model.shown_step();
         });
         if closes_lesson {
-            self.history.is_closing = true;
             self.close_lesson();
         }
     }

@@ -19,6 +19,8 @@ pub(super) struct Lessons {
     open: Option<LessonView>,
     /// The lesson that was asked for, and has neither arrived nor failed.
     coming: Option<Coming>,
+    /// Whether the recorder was asked to close the open lesson, and has not answered.
+    is_closing: bool,
     shows_gallery: bool,
     /// Whether the gallery was opened, and its cards are not asked for yet.
     wants_cards: bool,
@@ -58,6 +60,11 @@ impl Model {
     /// Reports whether a lesson was asked for, and has neither arrived nor failed.
     pub fn awaits_lesson(&self) -> bool {
         self.lessons.coming.is_some()
+    }
+
+    /// Reports whether the open lesson is on its way out.
+    pub(super) fn is_lesson_closing(&self) -> bool {
+        self.lessons.is_closing
     }
 
     /// Reports whether the page shows a lesson, or the sign that one is on its way, in place of the list of sentences.
@@ -195,8 +202,10 @@ impl Model {
             // The lesson before may still report its steps.
             if self.lessons.coming == Some(Coming::Opened(view.name.clone())) {
                 self.lessons.coming = None;
+                self.lessons.is_closing = false;
             }
         }
+        self.lessons.is_closing &= view.is_some();
         self.lessons.open = view;
         self.touch();
     }
@@ -214,6 +223,7 @@ impl Model {
 
     /// Sends a request about lessons to the recorder. One that shows something else takes over from what is playing.
     pub(super) fn learn(&mut self, request: LearnRequest) {
+        self.lessons.is_closing |= matches!(request, LearnRequest::Close) && self.lessons.open.is_some();
         match request {
             LearnRequest::Open(..) | LearnRequest::Undo | LearnRequest::Restart | LearnRequest::ShowSolution => {
                 self.shown.forget_choices();
