@@ -311,9 +311,20 @@ impl Clients {
         slot.client.receive(now, from, request, reply);
     }
 
-    /// Sets the nodes on each side of a cut.
-    pub(super) fn set_sides(&mut self, now: Instant, sides: Vec<Vec<NodeId>>) {
+    pub(super) fn side_count(&self) -> usize {
+        self.sides.len()
+    }
+
+    /// Sets the nodes on each side of a cut. The calls on a side that has no member any more go to `refuge`, as their person does.
+    pub(super) fn set_sides(&mut self, now: Instant, sides: Vec<Vec<NodeId>>, refuge: NodeId) {
         self.sides = sides;
+        let running = self.slots.iter_mut().filter_map(|slot| slot.job.as_mut());
+        for job in self.waiting.iter_mut().chain(running) {
+            let has_no_side = !self.sides.is_empty() && job.side(&self.sides).is_none();
+            if let Some(told) = job.told.as_mut().filter(|_| has_no_side) {
+                told.beside = told.beside.and(Some(refuge));
+            }
+        }
         for slot in &mut self.slots {
             slot.confine(&self.members, &self.sides);
             // A client whose nodes were all down waits for this.

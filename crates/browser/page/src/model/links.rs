@@ -104,10 +104,18 @@ impl Model {
         self.touch();
     }
 
+    /// Calls [`Model::follow_sides`] if a side has lost its last member, or has got its first.
+    pub(super) fn follow_members_of_sides(&mut self) {
+        let has_cuts = self.live.nodes().any(|node| !node.cut.is_empty());
+        if has_cuts && self.live.sides().len() != self.clients.side_count() {
+            self.follow_sides();
+        }
+    }
+
     /// Tells the clients which nodes are on each side of a cut.
     pub(super) fn follow_sides(&mut self) {
         let sides = self.live.sides().into_iter().map(|side| side.nodes).collect();
-        self.clients.set_sides(self.now, sides);
+        self.clients.set_sides(self.now, sides, self.live.node_at_place(None));
         self.serve_clients_soon();
     }
 }

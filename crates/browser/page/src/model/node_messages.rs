@@ -158,6 +158,7 @@ impl Model {
         let reported_at = report.now;
         self.note(StoryInput::Report(id, Box::new(report.clone())));
         if self.live.report(id, report) {
+            self.follow_members_of_sides();
             self.touch();
         }
         // This warning comes once, until a person changes the timers or the speed.
