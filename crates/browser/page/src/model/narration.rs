@@ -171,7 +171,7 @@ impl Model {
             self.ask_for_reports(since);
         }
         let awaited = self.narration.live.teller.awaited();
-        if awaited == Some(now) && self.is_stopped && self.live_story().is_open() {
+        if awaited == Some(now) && (self.is_stopped || self.is_time_held()) && self.live_story().is_open() {
             self.end_instant();
         }
         if awaited.is_some() {

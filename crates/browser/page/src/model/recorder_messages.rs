@@ -1,7 +1,7 @@
 //! Messages from the recorder.
 
 use node::protocol::ToNode;
-use page_protocol::{FromRecorder, LearnReport};
+use page_protocol::{FromRecorder, LIVE, LearnReport};
 use story::journal::{Author, ToldAct};
 
 use super::Model;
@@ -14,9 +14,13 @@ use crate::state::notices::Notice;
 impl Model {
     pub(super) fn handle_recorder_messages(&mut self, messages: Vec<FromRecorder>) {
         for message in messages {
+            let lists_runs = matches!(message, FromRecorder::Runs(_));
             match self.panel.update(message) {
                 None => self.output.changes.panel = true,
                 Some(message) => self.handle_recorder_message(message),
+            }
+            if lists_runs {
+                self.pass_forks();
             }
         }
         self.tell_findings();
@@ -60,7 +64,12 @@ impl Model {
                 }
                 self.send_to_node(node, message);
             }
-            FromRecorder::Stop { to } => self.stop_for_rollback(to),
+            FromRecorder::Stop { to } => {
+                if self.shows_past() && self.shown_run() == LIVE {
+                    self.pass_instant(self.shown_at());
+                }
+                self.stop_for_rollback(to);
+            }
             FromRecorder::Resume {
                 at,
                 epoch,

@@ -1,7 +1,7 @@
 //! The shown instant and its story. The page tells the live run, and the recorder every other one.
 
 use node::codec;
-use page_protocol::{LIVE, RunId};
+use page_protocol::{LIVE, Question, RunId};
 use raft_core::{Instant, NodeId, Options};
 use story::cluster::Cluster;
 use story::journal::{Journal, QueueName};
@@ -21,6 +21,8 @@ pub(super) struct Shown {
     untold: RunStory,
     /// Whether the next run is that of a link with a what-if.
     pub(super) awaits_what_if: bool,
+    /// How many times the page has left a replay without the recorder knowing yet. Until then, the instants that arrive are of that replay.
+    unconfirmed_returns: u32,
 }
 
 /// An instant of any run.
@@ -97,8 +99,19 @@ impl Model {
         self.touch();
     }
 
+    /// Shows the present before the recorder has answered the request for it. A late instant of the past must not come in between, or the
+    /// next click would begin a branch.
+    pub(super) fn show_present_at_once(&mut self) {
+        self.show(None);
+        self.shown.unconfirmed_returns += 1;
+        self.ask_and_then(Question::Settled, |model, _| model.shown.unconfirmed_returns -= 1);
+    }
+
     /// Shows an instant that the recorder has rebuilt, with the messages of its story.
     pub(super) fn show_rebuilt(&mut self, shown: page_protocol::Shown) {
+        if shown.run == LIVE && self.shown.unconfirmed_returns > 0 {
+            return;
+        }
         let mut cluster = Cluster::at(shown, &self.live);
         let Some((run, at)) = cluster.moment.as_ref().map(|moment| (moment.run, moment.at)) else {
             return;

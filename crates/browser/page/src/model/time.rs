@@ -2,7 +2,7 @@
 
 use node::clock::{Clock, ClockSetting};
 use node::protocol::ToNode;
-use page_protocol::ToRecorder;
+use page_protocol::{LIVE, ToRecorder};
 use raft_core::{Duration, Instant};
 
 use super::Model;
@@ -102,6 +102,25 @@ impl Model {
                 until: present.until.and(Some(next)),
                 ..present
             });
+        }
+    }
+
+    /// Moves the clock beyond each instant at which a branch leaves the live run. The clocks of the nodes can be ahead of the page's, and a
+    /// later click must not get into the past of a branch.
+    pub(super) fn pass_forks(&mut self) {
+        let forks = self.panel.runs.iter().filter_map(|run| run.branched_from);
+        let last = forks.filter(|(parent, _)| *parent == LIVE).map(|(_, at)| at).max();
+        if let Some(at) = last {
+            self.pass_instant(at);
+        }
+    }
+
+    /// Moves the clock beyond an instant that a node has reached.
+    pub(super) fn pass_instant(&mut self, at: Instant) {
+        if self.now <= at {
+            self.clock.catch_up(self.wall_ms, at + Duration(1));
+            let setting = self.clock_setting();
+            self.set_clock(setting);
         }
     }
 

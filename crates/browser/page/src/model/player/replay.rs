@@ -234,7 +234,7 @@ impl Model {
     pub(in crate::model) fn leave_replay(&mut self) {
         if self.replaying().is_some_and(|replay| replay.run == LIVE) {
             self.show_present();
-            self.show(None);
+            self.show_present_at_once();
         }
     }
 }
