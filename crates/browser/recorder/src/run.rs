@@ -66,7 +66,7 @@ pub(crate) struct Run {
     /// Tells runs apart by its address. A rollback or a rebuilt branch gives the same `id` to another run.
     pub(crate) identity: Rc<()>,
     pub(crate) name: String,
-    /// The names that a person has given its first nodes. Its branches inherit them; files and links do not store them.
+    /// The names that a person has given its first nodes. Its branches inherit them.
     pub(crate) node_names: Vec<String>,
     /// Whether it belongs to the history of the page's own cluster, or continues from it. Runs from files and links do not.
     pub(crate) is_own: bool,

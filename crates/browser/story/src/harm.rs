@@ -10,7 +10,10 @@ use crate::episodes::{Claim, Episode, Recall, Sentence};
 use crate::journal::{Journal, Record};
 
 /// Gives each finding its sentence, in the episode that has led to it. The findings are in the order of their instants.
-pub fn tell(episodes: &mut Vec<Episode>, findings: Vec<(Instant, Finding)>) {
+///
+/// An episode tells a wrong step once, however often its node repeats it. Reports whether any sentence is new.
+pub fn tell(episodes: &mut Vec<Episode>, findings: Vec<(Instant, Finding)>) -> bool {
+    let mut has_told = false;
     for (mut at, finding) in findings {
         // The episode of a violation closes the story.
         let is_closing =
@@ -21,6 +24,10 @@ pub fn tell(episodes: &mut Vec<Episode>, findings: Vec<(Instant, Finding)>) {
             episodes.insert(0, first_episode(at, &finding));
         }
         let episode = &mut episodes[position.unwrap_or(0)];
+        if episode.sentences.iter().any(|told| repeats(&finding, &told.claim)) {
+            continue;
+        }
+        has_told = true;
         // The story can tell an answer a little late, and must not call it wrong before that.
         if matches!(finding, Finding::Harm(harm) if !harm.is_conflict() && harm.leader().is_none()) {
             let is_answer = |told: &&Sentence| matches!(told.claim, Claim::Done { .. } | Claim::Answered { .. });
@@ -34,19 +41,23 @@ pub fn tell(episodes: &mut Vec<Episode>, findings: Vec<(Instant, Finding)>) {
         episode.told_by_itself = episode.told_by_itself.map(|count| count + usize::from(place < count));
         episode.ended = episode.ended.map(|ended| ended.max(at));
     }
+    has_told
+}
+
+fn repeats(finding: &Finding, claim: &Claim) -> bool {
+    match (finding, claim) {
+        (Finding::WrongStep { check, .. }, Claim::Found(Finding::WrongStep { check: told, .. })) => check == told,
+        (_, Claim::Found(told)) => finding == told,
+        _ => false,
+    }
 }
 
 /// Tells the findings up to an instant that have no sentence yet, and belong to one of the episodes. Reports whether there are any.
 pub(crate) fn tell_new(episodes: &mut Vec<Episode>, findings: &[(Instant, Finding)], until: Option<Instant>) -> bool {
-    let is_new = |(at, finding): &&(Instant, Finding)| {
-        let mut told = episodes.iter().rev().flat_map(|episode| &episode.sentences);
-        let is_within = episodes.first().is_some_and(|first| first.began <= *at) && Some(*at) <= until;
-        is_within && !told.any(|told| matches!(&told.claim, Claim::Found(own) if own == finding))
-    };
-    let new = Vec::from_iter(findings.iter().filter(is_new).cloned());
-    let has_any = !new.is_empty();
-    tell(episodes, new);
-    has_any
+    let is_within =
+        |(at, _): &&(Instant, Finding)| episodes.first().is_some_and(|first| first.began <= *at) && Some(*at) <= until;
+    let within = Vec::from_iter(findings.iter().filter(is_within).cloned());
+    tell(episodes, within)
 }
 
 fn first_episode(at: Instant, finding: &Finding) -> Episode {

@@ -6,6 +6,7 @@
 
 mod continuation;
 mod gaps;
+mod later_steps;
 mod losses;
 mod recovery;
 
@@ -18,6 +19,8 @@ use raft_core::{HardState, Instant, LogIndex, NodeId, Term};
 use trace::tape::{BeginError, Durability, Tape, TapeSegment, Turn, TurnKind};
 use trace::{ClientEvent, Membership, RunEvent, RunEventKind};
 
+pub use self::later_steps::LaterStep;
+use self::later_steps::LaterSteps;
 use crate::check::{
     CLOCKS_DIFFER, Call, CallId, Checker, Guarantee, History, HistoryChecker, LossKind, LostWrites, StepChecker,
     Violation, WrongStep,
@@ -42,6 +45,7 @@ pub struct CheckedRun {
     pub history_checker: HistoryChecker,
     checker: Checker,
     step_checker: StepChecker,
+    later_steps: LaterSteps,
     /// Since when, and why, the run cannot be judged.
     unjudged: Option<(Instant, String)>,
     gaps: gaps::Gaps,
@@ -125,6 +129,7 @@ impl CheckedRun {
             history_checker: HistoryChecker::watched(),
             checker: Checker::new(last),
             step_checker: StepChecker::default(),
+            later_steps: LaterSteps::default(),
             unjudged: None,
             gaps: gaps::Gaps::default(),
             has_started: false,
@@ -197,6 +202,7 @@ impl CheckedRun {
     pub fn inherit_losses(&mut self, before: &CheckedRun, at: Instant) {
         self.tape.ablations.inherit(&before.tape.ablations, at);
         self.step_checker.inherit(&before.step_checker, at);
+        self.later_steps.inherit(&before.later_steps, at);
         self.gaps.first = before.gaps.first.clone().filter(|(since, _)| *since <= at);
         self.lacking.clone_from(&before.lacking);
         self.lacking.retain(|_, (since, _)| *since <= at);
@@ -218,6 +224,7 @@ impl CheckedRun {
         self.history_checker.history.reported = Some(Vec::new());
         self.checker = before.checker.clone();
         self.step_checker.inherit(&before.step_checker, Instant::NEVER);
+        self.later_steps.inherit(&before.later_steps, Instant::NEVER);
         self.unjudged.clone_from(&before.unjudged);
         self.gaps.first.clone_from(&before.gaps.first);
         self.known.clone_from(&before.known);
@@ -406,9 +413,20 @@ impl CheckedRun {
                 what: RunEventKind::Crashed { node: turn.node },
             });
         }
+        let is_judged = self.why_unjudged().is_none();
+        self.later_steps.follow(&self.tape, &turn, &events, is_judged);
         self.check_turn(&turn, &mut events, on_event);
+        let has_failed = self.step_checker.first.is_some() || !self.violations.is_empty();
+        if has_failed && self.why_unjudged().is_none() {
+            self.later_steps.begin(&self.tape);
+        }
         self.events = events;
         true
+    }
+
+    /// Returns the wrong steps after those of [`CheckedRun::report`], the oldest first. They are found only while a rule is off.
+    pub fn later_steps(&self) -> &[LaterStep] {
+        &self.later_steps.found
     }
 
     fn check(&mut self, turn: &Turn, events: &mut Vec<(Instant, NodeEvent)>) -> Result<(), Violation> {
@@ -458,10 +476,11 @@ impl CheckedRun {
                 let unchecked_events = self.unchecked_events.entry(id).or_default();
                 unchecked_events.append(events);
                 if let Some(node) = self.tape.node(id) {
-                    let view = node.view();
-                    self.checker.check_step(turn.at, &view, unchecked_events, wrote)?;
+                    // The tape dates a flush by the next input, which can come many milliseconds after the step.
+                    let (at, view) = (node.now().min(turn.at), node.view());
+                    self.checker.check_step(at, &view, unchecked_events, wrote)?;
                     self.step_checker
-                        .stepped(turn.at, &self.checker, (node, &view), unchecked_events);
+                        .stepped(at, &self.checker, (node, &view), unchecked_events);
                 }
                 unchecked_events.clear();
             }

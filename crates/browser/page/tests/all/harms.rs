@@ -10,10 +10,10 @@ use node::protocol::NodeEvent;
 use page::model::Model;
 use page::state::rules::verdict::VerdictClaim;
 use page_protocol::{Check, DarePosition as Position, DareView, Finding, Harm, Verdict};
-use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Role, Term};
+use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Role, Rule, Rules, Term};
 use recorder::Recording;
 use story::{Claim, Sentence};
-use trace::{CallNumber, RunEventKind};
+use trace::{CallNumber, Guarantee, RunEventKind};
 
 /// What the page claims while it shows an instant.
 pub(crate) struct Screen {
@@ -267,12 +267,53 @@ impl Truth<'_> {
         };
         match *finding {
             Finding::Harm(harm) => self.confirms(harm),
-            // Another rule that is off can lead a node to break this one.
             Finding::WrongStep { check, .. } => match check {
-                Check::Rule(id, _) => node(id).is_some_and(|node| node.now() <= self.at),
-                Check::Guarantee(id, _) => id.is_none_or(|id| node(id).is_some()),
+                // Another rule that is off can lead a node to break this one.
+                Check::Rule(id, _) => node(id).is_some() && self.lacks_rule(),
+                Check::Guarantee(Some(id), Guarantee::CommitByMajority) => self.commits_without_majority(id),
+                Check::Guarantee(id, _) => id.is_none_or(|id| node(id).is_some()) && self.lacks_rule(),
             },
         }
+    }
+
+    fn lacks_rule(&self) -> bool {
+        self.nodes.iter().any(|(node, _)| node.rules() != Rules::default())
+    }
+
+    /// Reports whether a leader commits an entry at this instant, although no majority has confirmed it from a disk.
+    fn commits_without_majority(&self, id: NodeId) -> bool {
+        let own = self
+            .commits
+            .iter()
+            .filter(|(at, node, ..)| (*at, *node) == (self.at, id));
+        let Some((leader, _)) = self.nodes.iter().find(|(node, _)| node.view().id == id) else {
+            return false;
+        };
+        // Without another rule, what a leader counts says nothing about disks or majorities.
+        let rules = leader.rules();
+        let counts_disks = rules == Rules::default() || rules == Rules::without(Rule::FullMajority);
+        let view = leader.view();
+        own.into_iter().any(|(.., to)| {
+            let has = |voter: NodeId| match view.progress.iter().find(|known| known.id == voter) {
+                Some(known) => known.match_index >= *to,
+                None => voter == id && view.durable_index >= *to,
+            };
+            // The instant can have further steps after the commit.
+            let has_gone_on = self.steps_at_end(id) > 1;
+            !counts_disks || has_gone_on || !test_kit::truth::is_quorum(view.configuration, false, has)
+        })
+    }
+
+    /// Counts the messages and finished flushes that a node has handled at this instant.
+    fn steps_at_end(&self, id: NodeId) -> usize {
+        let mut count = 0;
+        self.recording.each_event(self.at, &mut |event| {
+            let is_input = |told: &NodeEvent| matches!(told, NodeEvent::Received { .. } | NodeEvent::Synced { .. });
+            let is_own =
+                matches!(&event.what, RunEventKind::Reported { node, event } if *node == id && is_input(event));
+            count += usize::from(is_own && event.at == self.at);
+        });
+        count
     }
 
     fn confirms_dare(&self, dare: &DareView) -> bool {

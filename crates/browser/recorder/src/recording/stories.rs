@@ -112,6 +112,8 @@ impl Recording {
         let harms = run.harms();
         // After a wrong step, the story goes on to the harm.
         let violation = violation.filter(|at| is_last(at) && !is_dare && harms.iter().all(|(harmed, _)| harmed <= at));
+        // The story of a visit goes on, as it did on the page that has recorded it.
+        let violation = violation.filter(|_| run.journal.is_none());
         let is_live = |run: &Run| (self.lineage(self.live(), Instant::NEVER)).any(|(live, _)| live.id == run.id);
         let is_shared = self.lineage(run, run.end()).any(|(run, _)| is_live(run));
         let limit = self.stories.limit.filter(|limit| limit.run == run.id);

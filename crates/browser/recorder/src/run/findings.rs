@@ -5,6 +5,7 @@ use node::protocol::NodeEvent;
 use page_protocol::{Check, Finding, Harm, Witnesses, restates_rule};
 use raft_core::{Event, Instant, LogIndex, NodeId, Rules, Term};
 use sim::check::{Guarantee, Violation, WrongStep};
+use sim::checked_run::LaterStep;
 use trace::{RunEvent, RunEventKind, SimulatedFault, UserAction};
 
 use super::Run;
@@ -103,21 +104,17 @@ impl Run {
     /// Returns what a story tells of the checks, in the order of the instants.
     pub(crate) fn findings(&self) -> Vec<(Instant, Finding)> {
         let failures = self.shown_failures();
-        let step = (failures.wrong_step).map(|it| (it.at, Check::Rule(it.node, it.rule), it.detail));
         // Lost data is no step of a node.
         let is_excused = self.checked_run.report().cause.is_some();
         let violations = (failures.worse_vote.into_iter()).chain(failures.violation.filter(|_| !is_excused));
-        let violations = violations.filter(|it| restates_rule(it.guarantee));
-        let guarantee = |it: &Violation| {
-            if it.is_minority_commit {
-                Guarantee::CommitByMajority
-            } else {
-                it.guarantee
-            }
-        };
-        let steps = violations.map(|it| (it.at, Check::Guarantee(it.node, guarantee(&it)), it.detail));
-        let mut steps = Vec::from_iter(step.into_iter().chain(steps));
-        steps.sort_by_key(|(at, ..)| *at);
+        let first = (failures.wrong_step.into_iter().map(LaterStep::Rule)).chain(violations.map(LaterStep::Guarantee));
+        let later = self
+            .checked_run
+            .later_steps()
+            .iter()
+            .filter(|step| !self.hides(step.at()));
+        let mut steps = Vec::from_iter(first.chain(later.cloned()).filter_map(wrong_step));
+        steps.sort_by_key(|(at, check, _)| (*at, check.node()));
         steps.dedup_by_key(|(at, check, _)| (*at, check.node()));
         let steps = (steps.into_iter()).map(|(at, check, detail)| (at, Finding::WrongStep { check, detail }));
         let mut all = Vec::from_iter(steps.chain(self.harms().into_iter().map(|(at, harm)| (at, Finding::Harm(harm)))));
@@ -200,6 +197,22 @@ impl Run {
             self.evidence.forget_calls();
             let (running, disks) = before.nodes_at(at);
             (running.iter().chain(&disks)).for_each(|node| self.evidence.note_node(at, node));
+        }
+    }
+}
+
+/// Returns the instant, the check and the description of a failure, if it is only a wrong step.
+fn wrong_step(failure: LaterStep) -> Option<(Instant, Check, String)> {
+    match failure {
+        LaterStep::Rule(step) => Some((step.at, Check::Rule(step.node, step.rule), step.detail)),
+        LaterStep::Guarantee(violation) => {
+            let guarantee = if violation.is_minority_commit {
+                Guarantee::CommitByMajority
+            } else {
+                violation.guarantee
+            };
+            let check = Check::Guarantee(violation.node, guarantee);
+            restates_rule(violation.guarantee).then_some((violation.at, check, violation.detail))
         }
     }
 }

@@ -2,13 +2,13 @@
 //!
 //! The repetition has the same seed and the same actions at the same instants. So both runs are equal until the rule first decides something.
 
-use page_protocol::RunId;
+use page_protocol::{Check, Finding, RunId};
 use raft_core::{Instant, Rule};
 use story::journal::{Record, just_before};
 use story::requests::Pair;
 use story::what_if::Ending;
 use story::{Claim, Detour, Objection, Sentence};
-use trace::{ClientEvent, UserAction};
+use trace::{ClientEvent, Guarantee, UserAction};
 
 use super::WhatIfs;
 use crate::run::Run;
@@ -30,7 +30,10 @@ impl WhatIfs<'_> {
         let (real, (other, end)) = (&self.passage.sentences, self.story(twin));
         let refused = self.refusal(twin, rule, &other);
         let before = |all: &[Sentence]| all.iter().take_while(|told| told.at < refused).count();
-        let (real_before, other_before) = (before(real).min(real.len().saturating_sub(1)), before(&other));
+        // The answer that the rule withholds follows the commit that it prevents.
+        let is_at_commit = real[..before(real)].last().is_some_and(is_minority_commit);
+        let real_before = (before(real) - usize::from(is_at_commit)).min(real.len().saturating_sub(1));
+        let other_before = before(&other);
         let stop = real_before.max(other_before);
         let mut tracks = [self.track(self.run, real), self.track(twin, &other)];
         tracks[1].insert(other_before, (None, self.recording.still(twin, refused)));
@@ -99,4 +102,11 @@ impl WhatIfs<'_> {
             just_before(*then).min(self.passage.until)
         })
     }
+}
+
+fn is_minority_commit(told: &Sentence) -> bool {
+    let Claim::Found(Finding::WrongStep { check, .. }) = told.claim else {
+        return false;
+    };
+    matches!(check, Check::Guarantee(_, Guarantee::CommitByMajority))
 }
