@@ -43,6 +43,8 @@ pub(crate) struct Learning {
     step_instant: Option<Instant>,
     /// What the page has of the open lesson.
     sent: Option<LessonView>,
+    /// Whether a lesson was opened since. The page waits for it, even if it has the same view already.
+    has_opened: bool,
     /// Long work on a lesson, such as rebuilding its recorded run.
     work: Option<Task<Finish>>,
     cues: Cues,
@@ -101,7 +103,7 @@ impl Learning {
 
     fn begin_lesson(&mut self, recording: &mut Recording, open: OpenLesson) {
         let step = open.bookmark.step;
-        (self.open, self.sent) = (Some(open), None);
+        (self.open, self.has_opened) = (Some(open), true);
         self.go_to_step(recording, step);
     }
 
@@ -223,7 +225,7 @@ impl Learning {
             }
             view
         });
-        if view != self.sent {
+        if std::mem::take(&mut self.has_opened) || view != self.sent {
             self.sent.clone_from(&view);
             report(recording, LearnReport::Lesson(view.map(Box::new)));
         }

@@ -90,6 +90,10 @@ impl Teller {
     /// Notes news from a node.
     pub fn hear(&mut self, at: Instant, node: NodeId, news: NodeNews) {
         let at = at.max(self.now);
+        if matches!(news, NodeNews::Began(_)) {
+            // The clock of the last boot can have been ahead. What that did later is no news about this one.
+            self.news.retain(|(then, other, _)| *other != node || *then <= at);
+        }
         let position = self
             .news
             .partition_point(|(then, other, _)| (*then, *other) <= (at, node));

@@ -272,7 +272,11 @@ impl Clients {
             earlier: Vec::new(),
         };
         if job.keeps_order() {
-            let earlier = self.jobs().filter(|other| other.is_in_line_with(&job, &self.sides));
+            // A call that was made in a lesson is on every side.
+            let is_everywhere = |other: &Job| other.keeps_order() && other.side(&self.sides).is_none();
+            let earlier = self
+                .jobs()
+                .filter(|other| other.is_in_line_with(&job, &self.sides) || is_everywhere(other));
             job.earlier = earlier.filter_map(Job::id).collect();
         }
         let in_line = self.waiting.len();

@@ -194,6 +194,8 @@ impl Model {
     }
 
     pub(super) fn command_load(&mut self, command: LoadCommand) {
+        // As with any click, its calls must not share the instant of the last sentence.
+        self.end_instant();
         match command {
             LoadCommand::StartOrStop if self.load.is_running() => self.stop_load(),
             LoadCommand::StartOrStop => self.start_load(None),

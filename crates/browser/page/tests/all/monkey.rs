@@ -151,6 +151,7 @@ impl Monkey {
     fn leave(mut self) -> BTreeSet<Seen> {
         self.settle();
         self.check_calls();
+        self.check_nodes_are_as_shown();
         self.check_endings();
         self.check_screens();
         self.check_reload();

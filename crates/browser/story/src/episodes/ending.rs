@@ -132,7 +132,7 @@ impl<'a> Telling<'a> {
         let Some(leader) = cluster.leader() else { return false };
         let is_new = self.now < self.scene.began + heartbeat;
         let is_late_answer = |flight: &Flight| {
-            matches!(flight.summary, MessageSummary::Matched { .. })
+            matches!(flight.summary, MessageSummary::Matched { match_index, .. } if match_index > self.scene.committed)
                 && (flight.to, flight.arrives) == (leader.id, true)
                 && flight.sent <= self.scene.began
                 && flight.ends != Instant::NEVER
@@ -238,7 +238,9 @@ impl<'a> Telling<'a> {
             let is_counted =
                 |node: &Node| !cluster.are_linked(old.id, node.id) && confirmed_by(old, node.id) > old.last_committed();
             let (node, reach) = (old.id, cluster.tally_for(old, &accepts));
-            let is_harmless = !reach.is_enough() && !cluster.nodes().any(is_counted);
+            // Without this rule, half of a change of the members can be enough.
+            let is_harmless =
+                !reach.is_enough() && !cluster.nodes().any(is_counted) && cluster.rules.commit_by_both_majorities;
             self.tell(Rank::Detail, Claim::StillBelieves { node, is_harmless });
         }
         let meaning = self.meaning(leader, lagging);

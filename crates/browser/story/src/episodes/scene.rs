@@ -27,6 +27,8 @@ pub(super) struct Scene {
     pub(super) is_opened: bool,
     /// The leader before the actions, with its term.
     pub(super) leader: Option<(NodeId, Term)>,
+    /// The commit index before the actions.
+    pub(super) committed: LogIndex,
     /// Whether a majority worked with that leader.
     was_steady: bool,
     /// The node that has returned, and has deposed that leader with its higher term.
@@ -81,6 +83,7 @@ impl Scene {
             rivals: Vec::new(),
             is_opened: false,
             leader: leader.map(|leader| (leader.id, leader.term())),
+            committed: leader.map_or(LogIndex::ZERO, Node::last_committed),
             was_steady: steady_leader(cluster).is_some(),
             disturber: None,
             leading: ids(&|node| node.role() == Some(Role::Leader)),

@@ -145,12 +145,13 @@ impl HistoryChecker {
 
     /// Goes back to an instant at which the members had applied the log up to `index`. Calls and answers up to then
     /// remain, and are judged with those that follow. Returns false if that is impossible, because later calls were
-    /// already judged and released.
+    /// already judged and released, or because the checker began at a later index.
     ///
     /// # Errors
     /// The queues of the members differ from what the log produces.
     pub fn back_to(&mut self, at: Instant, index: LogIndex, queues: &FtQueue) -> Result<bool, Violation> {
-        if self.gave_up.is_some() || self.applied < index || self.released.0 > at || self.released.1 > index {
+        let is_known = (self.began..=self.applied).contains(&index);
+        if self.gave_up.is_some() || !is_known || self.released.0 > at || self.released.1 > index {
             return Ok(false);
         }
         let surely = Instant(at.0.saturating_sub(CLOCKS_DIFFER.0));

@@ -75,6 +75,13 @@ struct Heard {
     has_state: bool,
 }
 
+impl Heard {
+    /// Returns the first instant that the story leaves out if the node ends now. It keeps the state with which the node has booted.
+    fn silent_from(&self) -> Instant {
+        self.until.max(self.booted + Duration(self.has_state.into()))
+    }
+}
+
 impl LiveStory {
     /// Starts with so many nodes, which are down.
     pub fn new(count: u8, has_servers: bool) -> LiveStory {
@@ -173,9 +180,9 @@ impl LiveStory {
         if let ToldAct::Crash(id) | ToldAct::Wipe(id) = action.acts[0]
             && let Some(heard) = self.forget(id)
             && !self.has_servers
-            && heard.until < at
+            && heard.silent_from() < at
         {
-            self.write(heard.until, Record::Silent(id));
+            self.write(heard.silent_from(), Record::Silent(id));
         }
         let id = action.id;
         self.write(at, Record::Action(action));

@@ -331,6 +331,32 @@ impl Monkey {
         Some(())
     }
 
+    /// The nodes of a page at rest have the cuts and the extensions that the page shows.
+    pub(super) fn check_nodes_are_as_shown(&self) {
+        let (model, live) = (&self.page.model, self.page.model.live());
+        for (node, _) in self
+            .page
+            .recording()
+            .true_nodes(model.now())
+            .iter()
+            .filter(|(_, runs)| *runs)
+        {
+            let id = node.view().id;
+            if let Some(shown) = live.node(id).filter(|shown| shown.is_up()) {
+                let cut = Vec::from_iter(
+                    node.cut_outbound()
+                        .into_iter()
+                        .filter(|peer| live.node(*peer).is_some()),
+                );
+                assert_eq!(
+                    (&cut, node.options().features),
+                    (&shown.cut, live.options.features),
+                    "{id}"
+                );
+            }
+        }
+    }
+
     /// Whatever began has its ending.
     pub(super) fn check_endings(&self) {
         let story = self.page.model.live_story();

@@ -189,3 +189,44 @@ fn a_node_that_is_down_since_a_rollback_is_shown_empty_after_its_wipe() {
     assert!(page.model.shows_past());
     assert_eq!(page.model.shown().node(id).unwrap().log, []);
 }
+
+#[test]
+fn a_rollback_to_the_instant_of_a_click_on_links_leaves_the_nodes_as_they_are_shown() {
+    for (seed, clicks) in [(0, 1), (1, 2), (2, 3)] {
+        let mut page = Page::calm(seed, 3);
+        page.send(Command::SetTempo(Tempo::Full));
+        for _ in 0..clicks {
+            page.wait(500.0);
+            page.send(Command::IsolateOrRejoin(NodeId(2)));
+        }
+        page.wait(500.0);
+        let mut episodes = page.model.live_story().episodes().iter();
+        let clicked = episodes.rfind(|episode| episode.is_by_person()).unwrap().began;
+        look_at(&mut page, clicked);
+        confirm(&mut page, ConfirmableAction::GoLive);
+        assert_eq!(page.model.live().is_isolated(NodeId(2)), clicks % 2 == 1);
+        for (node, _) in page.recording().true_nodes(page.model.now()) {
+            let shown = page.model.live().node(node.view().id).unwrap();
+            assert_eq!(node.cut_outbound(), shown.cut, "{clicks} clicks, {}", shown.id);
+        }
+    }
+}
+
+#[test]
+fn a_rollback_to_a_branch_that_has_crashed_its_leader_is_no_violation() {
+    let mut page = Page::calm(0, 3);
+    page.send(Command::SetTempo(Tempo::Full));
+    page.send(Command::Push);
+    page.wait(1_000.0);
+    let mut sentences = page.model.live_story().episodes().last().unwrap().sentences.iter();
+    let commit = sentences
+        .find(|told| matches!(told.claim, Claim::Committed { .. }))
+        .unwrap();
+    let (at, leader) = (commit.at, page.model.live().leader().unwrap().id);
+    look_at(&mut page, at);
+    page.send(Command::CrashOrStart(leader));
+    page.wait_for_recorder();
+    look_at(&mut page, at);
+    confirm(&mut page, ConfirmableAction::GoLive);
+    assert_eq!(page.model.panel().verdict.violation, None);
+}

@@ -1,6 +1,7 @@
 //! Finds how the members go on from an instant. As in the picture of this instant, a click counts even if it had not reached its nodes.
 
-use node::Node;
+use netem::LinkSettings;
+use node::{Node, NodeInput, NodeOutbox};
 use page_protocol::Resumed;
 use raft_core::{Instant, NodeId, Options};
 use story::ToldAct;
@@ -45,7 +46,13 @@ impl Recording {
             .into_iter()
             .zip(down)
             .map(|((_, node), last)| node.or(last));
-        nodes.zip(resumed).collect()
+        let mut nodes = Vec::from_iter(nodes);
+        for (node, own) in nodes.iter_mut().zip(&resumed) {
+            if let Some(node) = node.as_mut().filter(|_| own.runs) {
+                align(node, own, &resumed);
+            }
+        }
+        nodes.into_iter().zip(resumed).collect()
     }
 }
 
@@ -59,6 +66,31 @@ pub(super) fn nodes_as_shown(run: &Run, at: Instant) -> ClusterAt {
         }
     }
     moment
+}
+
+/// Gives a node the cuts, the rules and the extensions that the page will show. It continues from its state, so nothing else tells it.
+fn align(node: &mut Node, own: &Resumed, all: &[Resumed]) {
+    let mut inputs = Vec::new();
+    for (peer, settings) in node.links() {
+        let cut = own.cut.contains(&peer);
+        if cut != settings.cut {
+            let settings = LinkSettings { cut, ..settings };
+            inputs.push(NodeInput::SetLink { peer, settings });
+        }
+    }
+    for sender in all.iter().filter(|sender| sender.id != own.id) {
+        let (peer, cut) = (sender.id, sender.cut.contains(&own.id));
+        inputs.push(NodeInput::SetInbound { peer, cut });
+    }
+    if node.rules() != own.rules {
+        inputs.push(NodeInput::SetRules(own.rules));
+    }
+    if node.options().features != own.options.features {
+        inputs.push(NodeInput::SetOptions(Box::new(own.options.clone())));
+    }
+    for input in inputs {
+        node.handle_input(node.now(), input, &mut NodeOutbox::default());
+    }
 }
 
 /// Applies a pause or a change of a link to a member.
