@@ -89,7 +89,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 19: the runs before a rollback, calls that wait their turn, and cancelled changes of the members;
+/// - version 20: the names that a person has given the nodes;
+/// - version 19: also the runs before a rollback, calls that wait their turn, and cancelled changes of the members;
 /// - version 18: also servers that go on after their folders were put back;
 /// - version 17: also the journal;
 /// - version 16: also founders that stand before they know that they are new;
@@ -108,7 +109,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 20;
+const VERSION: u8 = 21;
 const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;
@@ -127,6 +128,8 @@ pub(crate) struct SavedRun {
     pub(crate) alterations: Vec<(Instant, Alteration)>,
     pub(crate) unanswered: Unanswered,
     pub(crate) journals: Journals,
+    /// The names that a person has given the first nodes.
+    pub(crate) node_names: Vec<String>,
 }
 
 /// The journals of the runs in a file.
@@ -222,6 +225,8 @@ pub(crate) enum RunFilePart {
     Journals(Journals),
     /// The head of an earlier section. Its parts follow. The section before it in the file continues from its shown run and instant.
     Earlier(Box<Head>),
+    /// The names that a person has given the first nodes. They come before the first run.
+    NodeNames(Vec<String>),
 }
 
 /// A file that passed all checks of the first pass.
@@ -472,6 +477,7 @@ struct Seen {
     steps: usize,
     calls: usize,
     is_scenario: bool,
+    has_names: bool,
     /// The highest id of a node with a state.
     highest: u8,
     /// The number of founders in the first state.
@@ -503,7 +509,8 @@ impl Seen {
             RunFilePart::Scenario(bytes) => {
                 self.is_scenario = true;
                 let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
-                if self.parts > 1 + usize::from(self.unanswered.is_some()) + usize::from(self.journals.is_some())
+                let earlier = [self.unanswered.is_some(), self.journals.is_some(), self.has_names];
+                if self.parts > 1 + earlier.into_iter().filter(|is_there| *is_there).count()
                     || scenario.settings.nodes != head.members
                 {
                     return Err(RunFileError::Wrong("the scenario has another number of nodes"));
@@ -537,6 +544,8 @@ impl Seen {
             RunFilePart::ClientEvents(some) => self.calls += some.len(),
             RunFilePart::Alterations(all) if all.len() > ACTS_MAX => return Err(RunFileError::TooLarge),
             RunFilePart::Ablations(_) | RunFilePart::Alterations(_) => {}
+            RunFilePart::NodeNames(names) if names.len() > MEMBERS_MAX => return Err(RunFileError::TooLarge),
+            RunFilePart::NodeNames(_) => self.has_names = true,
             RunFilePart::Journals(journals) if journals.first.as_ref().is_none_or(Journal::is_sound) => {
                 if self.section_starts.is_empty() {
                     self.journals = Some(journals);

@@ -212,6 +212,8 @@ pub struct Still {
     pub timeout_max: Duration,
     /// The label of an ablated or altered run.
     pub label: Option<String>,
+    /// The names that a person has given the first nodes.
+    pub node_names: Vec<String>,
 }
 
 impl Still {

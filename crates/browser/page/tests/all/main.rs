@@ -9,6 +9,7 @@ mod colours;
 mod dares;
 mod harms;
 mod monkey;
+mod node_names;
 mod released;
 mod sharing;
 mod situations;

@@ -146,6 +146,7 @@ pub(super) fn saved_tree(
                 .filter_map(|run| Some(run.branch.as_ref()?.marks.clone()))
                 .collect(),
         },
+        node_names: runs[runs.len() - 1].node_names.clone(),
         unanswered: Unanswered {
             branches: in_progress.collect(),
             requests,
@@ -193,6 +194,7 @@ pub(super) async fn rebuild_first_run(
             run.checked_run.note_gap(*at, cut(text));
         }
     }
+    let mut node_names = Vec::new();
     for (part, read) in opened.parts() {
         match part {
             RunFilePart::Scenario(bytes) => {
@@ -206,6 +208,7 @@ pub(super) async fn rebuild_first_run(
             RunFilePart::Journals(journals) => run.journal = journals.first,
             RunFilePart::Ablations(rules) => run.checked_run.tape.ablations.add(rules),
             RunFilePart::Alterations(all) => run.checked_run.tape.ablations.alterations = all,
+            RunFilePart::NodeNames(names) => node_names = names.iter().map(|name| cut(name)).collect(),
             RunFilePart::Earlier(_) => {}
             RunFilePart::ClientEvents(some) => {
                 run.open();
@@ -224,7 +227,7 @@ pub(super) async fn rebuild_first_run(
         run.fault(*at, key.clone(), text.clone());
     }
     run.judge();
-    run.notes = notes(&head.notes);
+    (run.notes, run.node_names) = (notes(&head.notes), node_names);
     Ok(run)
 }
 

@@ -266,6 +266,7 @@ impl Recording {
             rules: self.rules_at(run, &moment),
             timeout_max: timing_of(&moment).election_max,
             label: run.label(),
+            node_names: run.node_names.clone(),
         }
     }
 

@@ -5,6 +5,7 @@
 //! ```
 //!
 //! A reader turns it into a run file again, so it passes all checks of such a file. Version 1 has no `Journals`.
+//! If a person has named the nodes, the names follow. Readers that do not know them ignore these bytes.
 
 mod inputs;
 mod states;
@@ -68,6 +69,7 @@ pub(crate) fn write(saved: SavedRun, linked: Vec<Linked>) -> Option<String> {
         alterations,
         unanswered,
         journals,
+        node_names,
     } = saved;
     let root = match root {
         Root::Segments(reader) => ShortRoot::Inputs(Inputs::of(reader)?),
@@ -83,9 +85,12 @@ pub(crate) fn write(saved: SavedRun, linked: Vec<Linked>) -> Option<String> {
         unanswered,
         root,
     };
-    let body = postcard::to_allocvec(&(content, journals))
-        .ok()
-        .filter(|body| body.len() <= BODY_BYTES_MAX)?;
+    let body = if node_names.is_empty() {
+        postcard::to_allocvec(&(content, journals))
+    } else {
+        postcard::to_allocvec(&(content, journals, node_names))
+    };
+    let body = body.ok().filter(|body| body.len() <= BODY_BYTES_MAX)?;
     take_within::<(Content<Linked>, Journals)>(&body, MEMORY_BYTES_MAX).ok()?;
     Some(episode_link_with(VERSION, &body)).filter(|text| text.len() <= LETTERS_MAX)
 }
@@ -147,8 +152,12 @@ pub(crate) fn read(text: &str) -> Result<EpisodeLink, RunFileError> {
             (first.linked(), Some(first))
         });
     }
-    let ((content, journals), _) = take_within(&body, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
-    unpack(content, journals, |linked| (linked, None))
+    let ((content, journals), rest) = take_within(&body, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
+    let mut link = unpack(content, journals, |linked| (linked, None))?;
+    if !rest.is_empty() {
+        (link.saved.node_names, _) = take_within(rest, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
+    }
+    Ok(link)
 }
 
 fn unpack<L>(
@@ -201,6 +210,7 @@ fn unpack<L>(
         alterations,
         unanswered,
         journals,
+        node_names: Vec::new(),
     };
     Ok(EpisodeLink { saved, linked, build })
 }

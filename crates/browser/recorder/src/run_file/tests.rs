@@ -37,6 +37,7 @@ const CLIENT_EVENT: (Instant, u16, ClientEvent) = (Instant(3), 1, ClientEvent::C
 
 fn file_of(segments: Vec<NodeSegment>) -> Vec<u8> {
     let saved = SavedRun {
+        node_names: Vec::new(),
         head: head(),
         root: Root::Segments(segments.into_iter().collect()),
         client_events: vec![CLIENT_EVENT],

@@ -60,6 +60,9 @@ async fn put_parts(
     if saved.journals != Journals::default() {
         frames.put(&RunFilePart::Journals(saved.journals))?;
     }
+    if !saved.node_names.is_empty() {
+        frames.put(&RunFilePart::NodeNames(saved.node_names))?;
+    }
     match saved.root {
         Root::Scenario(bytes) => frames.put(&RunFilePart::Scenario(bytes))?,
         Root::Segments(mut reader) => {

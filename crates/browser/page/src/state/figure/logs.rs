@@ -3,7 +3,7 @@
 use raft_core::{LogIndex, NodeId, Role};
 use story::cluster::{Cluster, Node};
 
-use super::{Colour, Figure, Translate};
+use super::{Colour, Figure, LETTER_WIDTH, Translate};
 use crate::state::stage::log_table::{Cell, Content, Detail, log_table_showing};
 
 /// The height of a row and of the line above the rows, and the widths of a node's number and of its state. In sizes of the font.
@@ -11,11 +11,15 @@ const ROW: f64 = 1.8;
 const HEAD: f64 = 1.4;
 const NUMBER: f64 = 2.1;
 const STATE: f64 = 5.6;
+/// The most letters that are drawn of a given name.
+const NAME_LETTERS_MAX: usize = 8;
 
 /// The table of one instant.
 pub struct Logs<'a> {
     /// The instant.
     pub cluster: &'a Cluster,
+    /// The names that a person has given the first nodes.
+    pub names: &'a [String],
     /// The node that the sentence is about.
     pub lit: Option<NodeId>,
     /// The index that it is about, and the nodes whose entries there get a frame.
@@ -52,10 +56,24 @@ impl Logs<'_> {
         (HEAD + ROW * self.cluster.nodes().filter(|node| !node.is_removed()).count() as f64) * self.em
     }
 
+    /// Returns the name of a node, unless it has none or only repeats its number.
+    fn name_of(&self, id: NodeId) -> Option<String> {
+        let name = self.names.get(usize::from(id.0) - 1)?;
+        (*name != id.0.to_string()).then(|| name.chars().take(NAME_LETTERS_MAX).collect())
+    }
+
+    /// Returns the width of the given names, in sizes of the font.
+    fn names_width(&self) -> f64 {
+        let names = self.cluster.nodes().filter_map(|node| self.name_of(node.id));
+        let longest = names.map(|name| name.chars().count()).max();
+        longest.map_or(0.0, |letters| (letters + 1) as f64 * LETTER_WIDTH)
+    }
+
     /// Adds it to a figure, with its upper left corner at a place.
     pub fn draw(&self, figure: &mut Figure, (left, top): (f64, f64), width: f64, translate: Translate) {
         let em = self.em;
-        let names = em * (NUMBER + STATE);
+        let state_left = left + em * (NUMBER + self.names_width());
+        let names = state_left - left + em * STATE;
         let table = log_table_showing(
             self.cluster,
             ((width - names) / em * 10.0) as u32,
@@ -94,8 +112,11 @@ impl Logs<'_> {
             figure.add_mark((left + em, y), em, ink, row.id.0.to_string());
 
             let star = if node.role() == Some(Role::Leader) { " ★" } else { "" };
+            if let Some(name) = self.name_of(row.id) {
+                figure.add_text((left + NUMBER * em, y), em, Colour::Ink, name);
+            }
             figure.add_text(
-                (left + NUMBER * em, y),
+                (state_left, y),
                 em,
                 if node.runs() { colour } else { ink },
                 translate(&state_of(node)) + star,

@@ -36,6 +36,7 @@ pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detai
             let claim: Option<Claim> = claim.clone().into();
             let logs = Logs {
                 cluster: &cluster,
+                names: &still.node_names,
                 lit: claim.as_ref().and_then(Claim::actor),
                 marked: claim.as_ref().and_then(Claim::marked_entry),
                 detail,

@@ -144,10 +144,14 @@ impl Screen<'_> {
 
     /// Returns the names from *Set up logs* for the first nodes. A view that calls this follows them.
     pub(crate) fn given_names(&self) -> &[String] {
-        self.page().filter(|model| model.shows_past()).map_or(&[], |model| {
-            signals().panel.track();
-            model.given_names()
-        })
+        match self.origin {
+            Origin::Page(model) if model.shows_past() => {
+                signals().panel.track();
+                model.given_names()
+            }
+            Origin::Page(_) => &[],
+            Origin::Slide(slide) => &slide.still.node_names,
+        }
     }
 
     /// Returns the name that a person has typed for a node. It is empty if there is none, or if it only repeats the node's number.
