@@ -242,6 +242,7 @@ impl<'a> Attempt<'a> {
             confirmed: lost.or(self.confirmed),
             harm,
             lost_entry: lost.and_then(|item| self.entries.get(&item).copied()),
+            has_popped: !self.proof().is_empty(),
             is_solution: false,
         });
         judge

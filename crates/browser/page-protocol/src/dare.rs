@@ -44,6 +44,8 @@ pub struct DareView {
     pub harm: Option<Harm>,
     /// The index and the term of the entry that a lost item had.
     pub lost_entry: Option<(LogIndex, Term)>,
+    /// Whether a pop has followed the win. Other items can stand before the one that shows the harm.
+    pub has_popped: bool,
     /// Whether the moves are those of *Show me*.
     pub is_solution: bool,
 }

@@ -51,6 +51,15 @@ impl Review {
         let first = told.episodes.first().map_or(Instant(0), |episode| episode.began);
         for (at, finding) in &tab.panel.verdict.findings {
             let is_it = |it: &&Sentence| match &it.claim {
+                // An episode tells a wrong step once, however often its node repeats it.
+                Claim::Found(Finding::WrongStep { check, .. }) if it.at < *at => {
+                    let is_repeated = matches!(finding, Finding::WrongStep { check: own, .. } if own == check);
+                    is_repeated
+                        && !told
+                            .episodes
+                            .iter()
+                            .any(|episode| it.at < episode.began && episode.began <= *at)
+                }
                 Claim::Found(own) => own == finding,
                 other => matches!(other, Claim::Violated { .. }) && it.at == *at,
             };
@@ -197,6 +206,10 @@ fn pops_prove_each_win_and_are_no_moves() {
         assert!(play(&mut tab, &Vec::from_iter(moves.split(", "))).is_some(), "{name}");
         let (bookmark, won) = (tab.lesson.bookmark.clone(), dare(&tab));
         prove(&mut tab);
+        assert_eq!(
+            (won.has_popped, dare(&tab).has_popped),
+            (false, won.harm.and_then(Harm::leader).is_some())
+        );
         let told = text(&story(&mut tab));
         let proof = dare(&tab).harm.unwrap();
         assert!(

@@ -154,6 +154,11 @@ pub(super) fn move_count(view: &LessonView) -> Option<String> {
     Some(format!("{} of {} moves", score.actions, dare.moves_max))
 }
 
+fn proof_label(view: &LessonView) -> String {
+    let has_popped = view.dare().is_some_and(|dare| dare.has_popped);
+    if has_popped { "Pop once more" } else { "Pop to prove it" }.to_owned()
+}
+
 /// The buttons below the text.
 #[component]
 pub(super) fn DareFoot() -> impl IntoView {
@@ -185,7 +190,7 @@ pub(super) fn DareFoot() -> impl IntoView {
             <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
                 on:click=sending(LearnRequest::ShowSolution)>"Show me"</button>
             <button data-do="dare-prove" hidden=lesson_flag(move |view| !has_ended(view) || !lacks_proof(view)) data-next="[data-do=dare-compare]"
-                on:click=act(|| send(Command::Pop))>"Pop to prove it"</button>
+                on:click=act(|| send(Command::Pop))>{lesson_text(proof_label)}</button>
             <button data-do="dare-compare" class="on" aria-haspopup="dialog" hidden=lesson_flag(move |view| !has_ended(view))
                 on:click=act(|| question_views::call(|views| (views.compare_dare)()))>"The same moves with the rule"</button>
             <button data-do="dare-link" hidden=lesson_flag(move |view| !has_ended(view))
