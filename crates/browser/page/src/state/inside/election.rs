@@ -92,7 +92,7 @@ pub fn votes(cluster: &Cluster, candidate: NodeId) -> Vec<Vote> {
     cluster.nodes().filter(counts).map(vote).collect()
 }
 
-/// Counts the votes for a leader or candidate. Returns `None` if the members may have changed since its election.
+/// Counts the votes for a leader or candidate. Returns `None` if the members or the rules may have changed since its election.
 pub fn tally(candidate: &Node) -> Option<Tally> {
     let status = candidate.status.as_ref()?;
     let is_older = status.configuration_index == LogIndex::ZERO
@@ -100,10 +100,9 @@ pub fn tally(candidate: &Node) -> Option<Tally> {
         || candidate
             .entry(status.configuration_index)
             .is_some_and(|entry| entry.term < status.term);
-    is_older.then(|| {
-        let votes = (candidate.threshold).count(&status.configuration, &|id| status.votes.contains(&id));
-        votes.weakest()
-    })
+    let votes = (candidate.threshold).count(&status.configuration, &|id| status.votes.contains(&id));
+    let is_won_otherwise = status.role == raft_core::Role::Leader && !votes.weakest().is_enough();
+    (is_older && !is_won_otherwise).then(|| votes.weakest())
 }
 
 fn did_not(candidate: &Node, voter: &Node) -> VoteClaim {

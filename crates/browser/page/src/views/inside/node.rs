@@ -126,7 +126,7 @@ fn election((votes, tally): (Vec<Vote>, Option<Tally>)) -> Option<AnyView> {
     let result = match tally {
         _ if votes.is_empty() => return None,
         Some(Tally { count, needed, all }) => format!("{count} of {all} votes, {needed} needed (§5.2, §5.4.1)"),
-        None => "by the voters of that time".to_owned(),
+        None => "by the voters and rules of that time".to_owned(),
     };
     let row = |Vote {
                    voter,
