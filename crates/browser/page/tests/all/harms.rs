@@ -276,8 +276,10 @@ impl Truth<'_> {
         }
     }
 
+    /// A branch can bring the rule back in the very instant of a step.
     fn lacks_rule(&self) -> bool {
-        self.nodes.iter().any(|(node, _)| node.rules() != Rules::default())
+        let before = self.recording.true_nodes(story::journal::just_before(self.at));
+        (self.nodes.iter().chain(&before)).any(|(node, _)| node.rules() != Rules::default())
     }
 
     /// Reports whether a leader commits an entry at this instant, although no majority has confirmed it from a disk.

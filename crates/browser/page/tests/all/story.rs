@@ -10,6 +10,7 @@ mod network;
 mod one_story;
 mod oracle;
 mod reading;
+pub(crate) mod recorded;
 mod slow_motion;
 mod stage;
 mod steps;

@@ -62,8 +62,11 @@ pub(super) fn gaps(timeline: &EventIndex, end: Instant, ledger: &Ledger, finding
 }
 
 /// Judges what each mark of the timeline says of its node.
-pub(super) fn marks(timeline: &EventIndex, end: Instant, ledger: &Ledger, findings: &mut Findings) {
-    for mark in timeline.marks_within(Instant(0), end).filter(|mark| mark.at < end) {
+pub(super) fn marks(timeline: &EventIndex, (from, end): (Instant, Instant), ledger: &Ledger, findings: &mut Findings) {
+    for mark in timeline
+        .marks_within(from, end)
+        .filter(|mark| (from..end).contains(&mark.at))
+    {
         let states = || ledger.truth.during(mark.node, mark.at, mark.at);
         // A node can crash in the instant of its step.
         let is = |test: &dyn Fn(&Status) -> bool| states().any(|state| state.is_none_or(test));
@@ -86,6 +89,7 @@ pub(super) fn marks(timeline: &EventIndex, end: Instant, ledger: &Ledger, findin
                 true
             }
             MarkKind::Stretched { .. } if has(&|it| matches!(it, MarkKind::Stretched { .. })) => true,
+            MarkKind::Lost if has(&|it| matches!(it, MarkKind::Booted { .. })) => true,
             MarkKind::Crashed | MarkKind::Stopped | MarkKind::Lost => states().any(|state| state.is_none()),
             MarkKind::Booted { last_index } | MarkKind::Appended { last: last_index, .. } => {
                 is(&|it| it.last_index >= last_index)

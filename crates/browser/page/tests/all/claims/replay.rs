@@ -6,16 +6,19 @@ use ftqueue::Operation;
 use node::record::Step;
 use node::{Epoch, Node, NodeOutbox};
 use page::model::Model;
-use raft_core::{Event, Instant, NodeId, Term};
-use recorder::RunPart;
-use story::call_name;
+use raft_core::{Duration, Instant, NodeId};
+use recorder::{Recording, RunPart};
 use story::journal::just_before;
+use story::{Claim, call_name};
+use timeline::EventIndex;
 use trace::tape::{NodeSegment, Origin, TapeSegment};
 use trace::{ClientEvent, RunEvent, RunEventKind};
 
 use super::findings::Findings;
 use super::ledger::Ledger;
 use super::oracle::{self, Promises};
+use super::recorded;
+use crate::story::recorded::RecordedTruth;
 
 /// A run, and how far it has been replayed.
 pub(crate) struct Replay {
@@ -25,14 +28,22 @@ pub(crate) struct Replay {
     /// The first instant of each part of the run.
     beginnings: Vec<Instant>,
     epoch: Epoch,
+    /// The first and the last instant that the ledger has.
+    span: (Instant, Instant),
     ledger: Ledger,
     promises: Promises,
+    truth: RecordedTruth,
+    /// The marks of the timeline so far.
+    timeline: EventIndex,
     /// Each call: its client, its name, its beginning and its end.
     calls: Vec<(u16, String, Instant, Instant)>,
 }
 
 impl Replay {
-    pub(crate) fn of(parts: Vec<RunPart>) -> Replay {
+    pub(crate) fn of(recording: &Recording) -> Replay {
+        let parts = recording.parts_of_shown_run();
+        let mut timeline = EventIndex::new(parts[0].members.clone());
+        recording.each_event(Instant::NEVER, &mut |event| timeline.add_event(event));
         let mut calls: Vec<(u16, String, Instant, Instant)> = Vec::new();
         for (at, client, event) in parts.iter().flat_map(|part| &part.calls) {
             match event {
@@ -50,8 +61,11 @@ impl Replay {
             nodes: BTreeMap::new(),
             beginnings: parts.iter().map(|part| part.from).collect(),
             epoch: Epoch::default(),
+            span: Default::default(),
             ledger: Ledger::new(&parts[0].members, false),
             promises: Promises::default(),
+            truth: RecordedTruth::default(),
+            timeline,
             inputs: in_order(parts).into(),
             calls,
         }
@@ -74,13 +88,27 @@ impl Replay {
             return;
         }
         oracle::judge(model.shown(), at, &self.ledger, &mut self.promises, findings);
+        self.judge_sentences(model, findings);
         self.judge_tickets(model, findings);
     }
 
-    /// Reports whether a node has won a term at exactly this instant. It can have heard of a later one in the same instant.
-    pub(crate) fn has_won_at(&self, at: Instant, id: NodeId, won: Term) -> bool {
-        let mut own = self.ledger.decisions.iter().filter(|it| (it.0, it.1) == (at, id));
-        own.any(|it| matches!(it.2, Event::BecameLeader { term, .. } if term == won))
+    /// Judges each sentence of the shown instant. `harms` judges those about findings.
+    fn judge_sentences(&mut self, model: &Model, findings: &mut Findings) {
+        for episode in model.shown_story().episodes() {
+            for (position, told) in episode.sentences.iter().enumerate() {
+                if told.at == model.shown_at() && !matches!(told.claim, Claim::Found(_) | Claim::Violated { .. }) {
+                    let (journal, rules) = (model.shown_journal(), model.shown().rules);
+                    let is_true = self.truth.confirms(episode, position, journal, rules);
+                    findings.require(is_true, "sentence", &|| format!("{:?}", told.claim));
+                }
+            }
+        }
+    }
+
+    /// Judges the marks of the timeline since the last rollback or recovery, up to the last instant that was judged.
+    pub(crate) fn judge_marks(&self, findings: &mut Findings) {
+        let (from, end) = self.span;
+        recorded::marks(&self.timeline, (from, end), &self.ledger, findings);
     }
 
     /// A ticket stands for a call from its click to its answer. The call can still wait for a client or for its queue.
@@ -113,11 +141,11 @@ impl Replay {
             }
             let running = Vec::from_iter(self.nodes.values());
             if let Some(node) = running.iter().find(|node| node.epoch() > self.epoch) {
-                self.epoch = node.epoch();
+                (self.epoch, self.span.0) = (node.epoch(), at + Duration(1));
                 (self.ledger, self.promises) = (Ledger::new(&self.ledger.ids, true), Promises::default());
             }
             self.ledger.look(at, &running, None, &events);
-            findings.place.2 = at;
+            (findings.place.2, self.span.1) = (at, at);
             self.promises.check(&self.ledger, findings);
         }
     }
@@ -126,6 +154,9 @@ impl Replay {
         let mut out = NodeOutbox::default();
         match segment {
             TapeSegment::Began { origin, .. } => {
+                if self.nodes.contains_key(&id) && self.beginnings.contains(&at) {
+                    self.truth.add_fork(at);
+                }
                 let node = match origin {
                     Origin::State(state) => Node::load(&state).unwrap(),
                     Origin::Disk {
@@ -139,6 +170,7 @@ impl Replay {
                         Node::boot(*config, [&files[0], &files[1]], at, &mut out).unwrap().0
                     }
                 };
+                self.truth.add_state(at, id, Some(&node));
                 self.nodes.insert(id, node);
             }
             TapeSegment::Steps(steps) => {
@@ -148,8 +180,12 @@ impl Replay {
                         Step::Take(at, input) => node.handle_input(at, input, &mut out),
                         Step::Flush => node.flush(&mut out),
                     }
+                    self.truth.add_state(at, id, Some(node));
                 }
                 node.take_events(&mut reported);
+                for (_, event) in &reported {
+                    self.truth.add_event(at, id, event.clone());
+                }
                 let event = |(at, event)| RunEvent {
                     at,
                     what: RunEventKind::Reported { node: id, event },
@@ -160,6 +196,7 @@ impl Replay {
                 // The ledger must see the last steps before the node is gone.
                 self.ledger
                     .look(at, &Vec::from_iter(self.nodes.values()), None, &std::mem::take(events));
+                self.truth.add_state(at, id, None);
                 if let Some(node) = self.nodes.remove(&id) {
                     self.ledger.set_disk(at, id, Some(&node.restarted().unwrap()));
                 }

@@ -7,8 +7,8 @@ use std::panic::AssertUnwindSafe;
 
 use page::model::Command;
 use page::state::stage::halves::LinkChange;
-use page_protocol::DARES;
-use raft_core::{Feature, Features, NodeId, Rule, Rules};
+use page_protocol::{DARES, Finding, LIVE};
+use raft_core::{Feature, Features, Instant, NodeId, Rule, Rules};
 use story::{Claim, Place, Tempo};
 use trace::UserAction;
 
@@ -16,7 +16,6 @@ use super::Monkey;
 use super::moves::Move;
 use crate::claims::{Findings, Replay};
 use crate::harms;
-use crate::told_runs::agrees;
 
 const MOVES_A_VISIT: usize = 16;
 const MOVES: [Move; 12] = [
@@ -103,6 +102,9 @@ impl Monkey {
     }
 
     fn disturb(&mut self) {
+        if self.is_printing {
+            println!("A move at {}", self.describe());
+        }
         let id = self.page.dice.node(self.page.model.shown(), |node| node.runs());
         match (self.dice().below(12), id) {
             (0 | 1, _) => self.change_directions(),
@@ -139,7 +141,7 @@ impl Monkey {
         }
         places.sort_by_key(|(at, _)| *at);
         places.dedup_by_key(|(at, _)| *at);
-        let mut replay = Replay::of(self.page.recording().parts_of_shown_run());
+        let mut replay = Replay::of(self.page.recording());
         for (_, place) in places {
             self.page.go_to(place);
             if self.is_printing {
@@ -152,20 +154,18 @@ impl Monkey {
                 );
             }
             replay.judge(&self.page.model, findings);
-            let (claim, cluster) = (self.page.model.shown_sentence().unwrap().claim, self.page.model.shown());
-            let fits = match claim {
-                // A node runs only some time after the click that starts it.
-                Claim::Start { .. } => true,
-                Claim::Wins { leader, term, .. } if replay.has_won_at(self.page.model.shown_at(), leader, term) => true,
-                _ => agrees(&claim, cluster),
-            };
-            findings.require(fits, "sentence", &|| format!("{claim:?}"));
+            let claim = self.page.model.shown_sentence().unwrap().claim;
             if matches!(claim, Claim::Found(_)) {
                 self.judge_harm(findings);
             }
         }
+        replay.judge_marks(findings);
         self.judge_harm(findings);
     }
+}
+
+fn is_wrong_step((_, finding): &(Instant, Finding)) -> bool {
+    matches!(finding, Finding::WrongStep { .. })
 }
 
 fn visit(seed: u64, is_printing: bool, findings: &mut Findings) {
@@ -173,7 +173,12 @@ fn visit(seed: u64, is_printing: bool, findings: &mut Findings) {
     // A click shows at once. While it is on its way to a node, it is unclear whether a link is cut.
     monkey.page.delays.are_orders_instant = true;
     monkey.enter(Setting::of(seed));
-    for _ in 0..MOVES_A_VISIT {
+    // The rule can return to a cluster that its lack has damaged.
+    let does_rule_return = matches!(Setting::of(seed), Setting::Without(_)) && seed / 4 % 4 == 2;
+    for made in 0..MOVES_A_VISIT {
+        if does_rule_return && made == MOVES_A_VISIT / 2 {
+            monkey.page.send(UserAction::SetRules(Rules::default()));
+        }
         monkey.disturb();
         if monkey.page.model.dare_at_stop().is_some() {
             monkey.judge_harm(findings);
@@ -182,6 +187,10 @@ fn visit(seed: u64, is_printing: bool, findings: &mut Findings) {
     monkey.page.wait(1_500.0);
     monkey.page.wait_for_recorder();
     monkey.read_story(findings);
+    // The checkers of a link begin with its first states, so they can find other repetitions of a wrong step.
+    if monkey.page.model.shown_run() == LIVE && !monkey.page.model.panel().verdict.findings.iter().any(is_wrong_step) {
+        monkey.check_screens();
+    }
 }
 
 fn read_visits(half: u64) {

@@ -29,6 +29,8 @@ pub(super) struct Oracle<'a> {
     /// The highest node that the page observes.
     pub(super) observed: u8,
     pub(super) in_memory: bool,
+    /// Whether the nodes run in real time, where one step handles all messages that are due.
+    pub(super) is_batched: bool,
     /// Whether the rule `full_majority` is off.
     pub(super) is_halved: bool,
     /// Whether the rules are on by which a repeated write has no effect.
@@ -112,6 +114,12 @@ impl Oracle<'_> {
                     _ => false,
                 };
                 self.decides(*voter, refuses) && self.has(*voter, is_reason)
+            }
+            C::Wins { leader, term, votes: Some((count, _)), .. } if self.takes_several_messages(*leader) => {
+                self.decides(*leader, |event| matches!(event, Event::BecameLeader { term: won, votes } if won == term && votes.len() >= *count))
+            }
+            C::StepsDown { node, newer: Some(newer) } if self.takes_several_messages(*node) => {
+                self.ever(*node, |own| own.status.term < *newer) && self.decides(*node, |event| matches!(event, Event::BecameFollower { term, .. } if term == newer))
             }
             C::Wins { leader, term, is_retry, unwon, votes } => unwon.is_none_or(|unwon| unwon < *term && self.had_no_winner(unwon)) && self.turns(*leader, |before, now| {
                 let stood_earlier = |(.., reported): &(Instant, NodeId, NodeEvent)| matches!(reported, NodeEvent::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
@@ -585,6 +593,14 @@ impl Oracle<'_> {
     /// states in between are unknown.
     fn decides_on_resuming(&self, id: NodeId, is: impl Fn(&Event) -> bool) -> bool {
         self.turns(id, |before, now| before.paused && !now.paused) && self.decides(id, is)
+    }
+
+    /// Reports whether a node has handled several messages in one step at this instant, so that its states between them are unknown.
+    fn takes_several_messages(&self, id: NodeId) -> bool {
+        let received = self
+            .events_of(id)
+            .filter(|event| matches!(event, NodeEvent::Received { .. }));
+        self.is_batched && received.count() > 1
     }
 
     fn turns(&self, id: NodeId, holds: impl Fn(&Status, &Status) -> bool) -> bool {

@@ -562,6 +562,7 @@ impl<'a> Stage<'a> {
             election_max: self.timing.election_max,
             observed,
             in_memory: self.sight.in_memory,
+            is_batched: false,
             is_halved: !self.scenario.settings.rules.full_majority,
             ignores_repeats: self.scenario.settings.rules.deduplicate_in_machine,
         }
@@ -594,7 +595,7 @@ impl<'a> Stage<'a> {
                         .push(format!("at {} in “{title}” of {began}: {claim:?}", sentence.at));
                 }
                 if let Some(cost) = episode.cost(position) {
-                    if !self.oracle(episode.began, sentence.at).confirms_cost(claim, cost) {
+                    if !self.oracle(episode.began, sentence.at).confirms_cost(claim, cost, 0) {
                         self.errors.push(format!("at {}: {cost:?} of {claim:?}", sentence.at));
                     }
                     self.texts.insert(cost.to_string());

@@ -106,7 +106,7 @@ impl Oracle<'_> {
     }
 
     /// Reports whether the episode has taken this time and these messages up to a sentence.
-    pub(in crate::story) fn confirms_cost(&self, claim: &Claim, cost: Cost) -> bool {
+    pub(in crate::story) fn confirms_cost(&self, claim: &Claim, cost: Cost, first_event: usize) -> bool {
         use MessageSummary as M;
         let counts = |(at, from, reported): &&(Instant, NodeId, NodeEvent)| match (reported, claim) {
             _ if *at >= self.at => false,
@@ -125,9 +125,10 @@ impl Oracle<'_> {
             }
             _ => false,
         };
+        let events = self.events_from(self.began).take(self.diary.events.len() - first_event);
         cost.is_election != matches!(claim, Claim::Committed { .. })
             && cost.ms == self.at.since(self.began).0 / 1_000
-            && cost.messages == self.events_from(self.began).filter(counts).count()
+            && cost.messages == events.filter(counts).count()
     }
 
     /// Returns the decisions of all nodes in the episode so far.
