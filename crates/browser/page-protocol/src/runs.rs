@@ -190,6 +190,8 @@ impl Verdict {
 pub struct Ablation {
     /// The rules in force at the shown instant, if that is not the present of the live run.
     pub rules: Rules,
+    /// Whether a rule has been off at the shown instant or before.
+    pub has_lacked_rule: bool,
     /// The label that names all rules that were ever off; `None` if the run is not ablated.
     pub label: Option<String>,
     /// A sentence about the rule that would have prevented the run's violation.

@@ -44,6 +44,8 @@ pub struct Cluster {
     pub options: Options,
     /// The rules of Raft that the nodes follow.
     pub rules: Rules,
+    /// Whether a rule is off, or has been off earlier in this run. What the nodes did then can still do harm.
+    pub has_lacked_rule: bool,
     /// The messages in flight.
     pub flights: Flights,
     /// The nodes whose flushes take longer than the election timers.
@@ -142,6 +144,7 @@ impl Cluster {
             configuration: Configuration::of_voters(&members),
             options: Options::default(),
             rules: Rules::default(),
+            has_lacked_rule: false,
             nodes: members.into_iter().map(Node::new).collect(),
             flights: Flights::default(),
             slow_disks: SlowDisks::default(),

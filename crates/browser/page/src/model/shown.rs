@@ -2,7 +2,7 @@
 
 use node::codec;
 use page_protocol::{LIVE, Question, RunId};
-use raft_core::{Instant, NodeId, Options};
+use raft_core::{Instant, NodeId, Options, Rules};
 use story::cluster::Cluster;
 use story::journal::{Journal, QueueName};
 use story::lanes::Lanes;
@@ -136,8 +136,12 @@ impl Model {
 
     /// Gives the shown instant the rules of its run. They come in a message of their own.
     pub(super) fn follow_shown_rules(&mut self) {
+        let ablation = &self.panel.ablation;
         if let Some(past) = &mut self.shown.past {
-            past.cluster.set_rules(self.panel.ablation.rules);
+            past.cluster.has_lacked_rule = ablation.has_lacked_rule;
+            past.cluster.set_rules(ablation.rules);
+        } else {
+            self.live.has_lacked_rule = ablation.has_lacked_rule || self.live.rules != Rules::default();
         }
     }
 

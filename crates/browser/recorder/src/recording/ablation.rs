@@ -138,13 +138,18 @@ impl Recording {
 
     /// Describes the rules of the shown run for the page.
     pub(super) fn ablation(&self) -> Ablation {
-        let run = self.run_shown();
-        let alterations = &run.checked_run.tape.ablations.alterations;
+        let (run, at) = self.shown();
+        let ablations = &run.checked_run.tape.ablations;
         Ablation {
             rules: self.view.rules,
+            has_lacked_rule: !ablations.until(at).is_empty(),
             label: run.ablation_label(),
             finding: run.ablated_violation().map(|at| run.finding(at)),
-            alterations: alterations.iter().map(|(_, alteration)| *alteration).collect(),
+            alterations: ablations
+                .alterations
+                .iter()
+                .map(|(_, alteration)| *alteration)
+                .collect(),
         }
     }
 

@@ -43,6 +43,7 @@ impl Cluster {
     /// Notes the rules that all nodes follow. The nodes do not report them.
     pub fn set_rules(&mut self, rules: Rules) {
         self.rules = rules;
+        self.has_lacked_rule |= rules != Rules::default();
         for node in &mut self.nodes {
             node.threshold = Threshold::of(rules);
         }

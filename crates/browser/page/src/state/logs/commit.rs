@@ -50,13 +50,23 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>
     let mut explanation = with_all_rules(cluster, now, selected)?;
     if !can_foresee(cluster) {
         explanation.reasons.retain(|reason| !reason.rests_on_rules());
-        match explanation.title {
-            CommitClaim::Committed(_) | CommitClaim::AllCommitted(_) if cluster.rules != Rules::default() => {
-                explanation.reasons.push(CommitClaim::RuleIsOff)
-            }
-            CommitClaim::NoLeader => explanation.title = CommitClaim::NobodyLeadsMajority,
-            _ => {}
+        if explanation.title == CommitClaim::NoLeader {
+            explanation.title = CommitClaim::NobodyLeadsMajority;
         }
+    }
+    if cluster.has_lacked_rule
+        && matches!(
+            explanation.title,
+            CommitClaim::Committed(_) | CommitClaim::AllCommitted(_)
+        )
+    {
+        explanation.reasons.retain(|reason| !reason.rests_on_rules());
+        let is_off = cluster.rules != Rules::default();
+        explanation.reasons.push(if is_off {
+            CommitClaim::RuleIsOff
+        } else {
+            CommitClaim::RuleWasOff
+        });
     }
     Some(explanation)
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ftqueue::Command;
 use node::Node;
 use node::protocol::{NodeEvent, Status};
-use raft_core::{Configuration, Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Rules, Term};
+use raft_core::{Configuration, Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Rule, Rules, Term};
 use recorder::ScenarioCuts;
 use test_kit::truth::{Truth, is_quorum, needed};
 use trace::{RunEvent, RunEventKind};
@@ -57,6 +57,8 @@ pub(super) struct Ledger {
     members: Vec<Member>,
     /// The rules that the nodes follow.
     pub(super) rules: Rules,
+    /// Each rule that has been off so far.
+    pub(super) ever_off: BTreeSet<Rule>,
     /// The term of each committed entry; 0 if it is unknown.
     committed: Vec<Term>,
     /// The other entries that nodes have taken for committed at these indexes. Only harm leads to one.
@@ -182,6 +184,7 @@ impl Ledger {
         member.states.truncate(member.has_memory.into());
         let Some(node) = starts_as else { return };
         self.rules = node.rules();
+        self.ever_off.extend(self.rules.ablated());
         let disk = State::of(node, Vec::new(), member.memory());
         for (index, term) in (1..).map(LogIndex).zip(&disk.terms) {
             self.flushed.entry((id, index, *term)).or_insert(at);
@@ -219,6 +222,7 @@ impl Ledger {
                 changed.insert(id);
             }
             self.rules = node.rules();
+            self.ever_off.extend(self.rules.ablated());
         }
         for event in events {
             match &event.what {

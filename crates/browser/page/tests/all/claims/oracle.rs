@@ -273,7 +273,8 @@ impl<'a> Oracle<'a> {
             };
             let term = candidate.status.term;
             // Without this rule, a candidate takes its votes into a later term.
-            let is_of_election = |own: Term| own == term || own < term && !ledger.rules.newer_term_steps_down;
+            let is_of_election =
+                |own: Term| own == term || own < term && ledger.ever_off.contains(&raft_core::Rule::NewerTermStepsDown);
             let end = |state: &State| (state.term_at(state.status.last_index), state.status.last_index);
             for vote in election::votes(self.cluster, id) {
                 let (voter, runs) = (vote.voter, ledger.runs(vote.voter));
@@ -450,6 +451,9 @@ impl<'a> Oracle<'a> {
         Some(match claim {
             CommitClaim::TransferAdvice | CommitClaim::SelectOne => true,
             CommitClaim::NeedsVotes => ledger.rules.full_majority,
+            CommitClaim::RuleWasOff => {
+                ledger.rules == Rules::default() && (!ledger.ever_off.is_empty() || ledger.is_resumed)
+            }
             CommitClaim::RuleIsOff => ledger.rules != Rules::default(),
             CommitClaim::KnowsFewer(id) => {
                 let (leader, (index, _)) = (leader?, entry?);
@@ -487,7 +491,7 @@ impl<'a> Oracle<'a> {
             CommitClaim::NeverLost => {
                 let latest = all().map(|state| state.status.term).max()?;
                 self.promises.never_lost = self.promises.never_lost.max(Some((entry?.0, latest)));
-                true
+                ledger.ever_off.is_empty()
             }
             CommitClaim::NotCommitted(index) => {
                 *index == entry?.0 && (self.is_open(*index, entry?.1) || ledger.is_violated)

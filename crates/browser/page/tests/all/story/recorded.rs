@@ -39,12 +39,15 @@ impl RecordedTruth {
     /// Reports whether a sentence of an episode is true, with its cost. The replay must have reached its instant.
     pub(crate) fn confirms(&mut self, episode: &Episode, position: usize, journal: &Journal, rules: Rules) -> bool {
         let at = episode.sentences[position].at;
-        self.diary.rules = rules;
-        // A call can go on to another node in the instant of a sentence, before or after it.
-        [at, just_before(at)].into_iter().any(|asked_until| {
-            self.read_journal(journal, at, asked_until);
-            self.confirms_with_calls(episode, position, journal)
-        })
+        let earlier_rules = journal.setup_at(just_before(at)).map_or(rules, |setup| setup.rules);
+        // In the instant of a sentence, a call can go on to another node and a branch can change the rules, before or after it.
+        [(at, rules), (just_before(at), rules), (at, earlier_rules)]
+            .into_iter()
+            .any(|(asked_until, rules)| {
+                self.diary.rules = rules;
+                self.read_journal(journal, at, asked_until);
+                self.confirms_with_calls(episode, position, journal)
+            })
     }
 
     fn confirms_with_calls(&mut self, episode: &Episode, position: usize, journal: &Journal) -> bool {

@@ -43,6 +43,8 @@ pub enum CommitClaim {
     KnowsFewer(NodeId),
     /// The nodes lack a rule, so the page promises nothing.
     RuleIsOff,
+    /// All rules are on, but one has been off earlier in the run.
+    RuleWasOff,
 
     /// The leader's entry at this index is not committed.
     NotCommitted(LogIndex),
@@ -130,6 +132,7 @@ impl Display for CommitClaim {
             C::NobodyLeadsMajority => f.write_str("No node leads a majority."),
             C::KnowsFewer(leader) => write!(f, "The present leader, {leader}, does not know of enough copies itself."),
             C::RuleIsOff => f.write_str("In Raft, a committed entry is never lost. But this run lacks a rule."),
+            C::RuleWasOff => f.write_str("In Raft, a committed entry is never lost. But a rule was off earlier in this run."),
             C::NoMajority(shortage) => Claim::NoMajority(*shortage).fmt(f),
             C::TooFewWithData => f.write_str(
                 "Too few voters run with their data. The nodes that have lost their disks vote again only after a leader has admitted them.",
