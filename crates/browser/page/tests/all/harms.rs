@@ -253,6 +253,12 @@ impl Truth<'_> {
             }
             Harm::TwoCommits { index, first, second } => {
                 let others = self.committed_terms(second, index);
+                // A branch can crash the node in the very step. Its disk then lacks the entry.
+                let has_crashed = self.running().all(|node| node.view().id != second);
+                let commits_now = |it: &(Instant, NodeId, LogIndex, LogIndex)| (it.0, it.1) == (self.at, second);
+                if others.is_empty() && has_crashed && self.commits.iter().any(commits_now) {
+                    return true;
+                }
                 (self.committed_terms(first, index).iter()).any(|one| others.iter().any(|other| one != other))
             }
         }
