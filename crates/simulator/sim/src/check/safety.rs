@@ -71,6 +71,8 @@ pub struct Checker {
     digests: Window<Option<u64>>,
     /// The data that members have lost.
     storage_loss: StorageLoss<Link>,
+    /// What members may have acknowledged and lost before the checks began.
+    unseen_loss: StorageLoss<Link>,
     /// Number of entries that remain known after no node has them any more.
     retained: usize,
     checks: usize,
@@ -142,6 +144,7 @@ impl Checker {
             commands: Vec::new(),
             digests: Window::default(),
             storage_loss: StorageLoss::default(),
+            unseen_loss: StorageLoss::default(),
             retained: 0,
             checks: 0,
             now: Instant(0),

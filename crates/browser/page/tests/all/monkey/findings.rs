@@ -2,12 +2,12 @@
 
 use page::model::Command;
 use page_protocol::{Finding, Harm};
-use raft_core::{Rule, Rules};
+use raft_core::{Features, Rule, Rules};
 use story::{Claim, Sentence, Tempo};
 use trace::UserAction;
 
 use super::page::Page;
-use super::rollbacks::{lines, story_of_file};
+use super::rollbacks::{check_link, lines, story_of_file};
 
 #[test]
 fn the_live_story_tells_the_wrong_step_and_the_harm_once_and_in_order() {
@@ -79,5 +79,34 @@ fn each_click_that_leads_to_a_wrong_step_tells_it() {
             in_short(story_of_file(&mut page)),
             "seed {seed}"
         );
+    }
+}
+
+/// The leader rightly counts a copy that it was told of. A link can begin after that copy is gone.
+#[test]
+fn a_link_calls_no_commit_wrong_whose_copy_was_wiped_before_it_begins() {
+    for seed in 0..sweep::size(4, 100) {
+        let mut page = Page::calm(seed, 5);
+        page.send(Command::SetTempo(Tempo::Full));
+        page.send(UserAction::SetFeatures(Features::NONE));
+        page.send(Command::Push);
+        page.wait(1_000.0);
+        let (leader, committed) = (page.model.live().leader().unwrap().id, page.model.live().commit_index());
+        let followers = Vec::from_iter(page.model.live().members().into_iter().filter(|id| *id != leader));
+        followers[1..]
+            .iter()
+            .for_each(|id| page.send(UserAction::SetPaused(*id, true)));
+        page.send(Command::Push);
+        page.wait(50.0);
+        page.send(UserAction::Wipe(followers[0]));
+        page.wait(100.0);
+        page.send(UserAction::Start(followers[0]));
+        page.frame(1.0 + (seed % 4) as f64);
+        assert_eq!(page.model.live().commit_index(), committed, "seed {seed}");
+        page.send(UserAction::SetPaused(followers[1], false));
+        page.wait(2_000.0);
+        let episodes = page.model.live_story().episodes();
+        let position = episodes.iter().rposition(|episode| episode.author.is_some()).unwrap();
+        check_link(&mut page, (position, position), seed);
     }
 }

@@ -194,7 +194,9 @@ impl Checker {
 
     /// Reports whether a node has an entry, or had it before it lost its data.
     pub(super) fn has_acknowledged(&self, id: NodeId, index: usize, link: Link) -> bool {
-        self.has_copy(id, index, link) || self.storage_loss.held(id, index, &link)
+        self.has_copy(id, index, link)
+            || self.storage_loss.held(id, index, &link)
+            || self.unseen_loss.held(id, index, &link)
     }
 
     /// Returns the number of copies of an entry in a group of voters that has too few, and the size of this group.

@@ -23,6 +23,7 @@ impl Checker {
         for node in &nodes {
             self.find(node)?;
         }
+        nodes.iter().for_each(|node| self.trust_lost_copies(node));
         // Applied entries are committed.
         let Some(first) = nodes.iter().max_by_key(|node| node.view().last_applied) else {
             return Ok(());
@@ -47,6 +48,17 @@ impl Checker {
             .collect();
         self.committed.extend(committed);
         Ok(())
+    }
+
+    /// A leader rightly counts the acknowledgement of a member whose disk was wiped afterwards. The checks may have begun since then.
+    fn trust_lost_copies(&mut self, leader: &Node) {
+        let view = leader.view();
+        for progress in view.progress.iter().filter(|_| view.role == Role::Leader) {
+            if self.slot(progress.id).is_none_or(|slot| slot.log.end() == 0) {
+                let log = self.slots[position(view.id)].log.clone();
+                self.unseen_loss.add(progress.id, self.now, view.term, log);
+            }
+        }
     }
 
     /// Reports whether this node can be a known one that continued unobserved: its term did not decrease.
