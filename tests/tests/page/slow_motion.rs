@@ -38,6 +38,9 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
         let is_surprise = |it: &&String| {
             [
                 "the votes may split",
+                "Nobody has won yet",
+                " refuses: ",
+                " goes back",
                 "has other entries there",
                 "overwrites",
                 "says no to",
