@@ -316,13 +316,14 @@ pub enum Claim {
     /// In this episode, the term of the node has deposed `old`. Now `leader` leads.
     Disturbed { node: NodeId, old: NodeId, leader: NodeId },
     /// The leader has every write that was ever committed. These nodes have a queue of `size` items that begins with
-    /// `items`. With `has_others`, the leader has further queues.
+    /// `items`. With `has_others`, the leader has further queues. With `has_unapplied`, another node may have the items only in its log.
     NothingLost {
         leader: NodeId,
         qid: QueueId,
         size: u64,
         items: Vec<i64>,
         has_others: bool,
+        has_unapplied: bool,
         nodes: Vec<NodeId>,
     },
     /// The leader lacks a write that was committed at `index`.

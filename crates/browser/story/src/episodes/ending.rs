@@ -400,6 +400,7 @@ impl<'a> Telling<'a> {
         let has = |node: &Node| {
             node.is_up() && node.queues.queues.contains(queue) && (is_whole || applied(node) == applied(leader))
         };
+        let may_have_in_log = |node: &Node| node.is_up() && !has(node) && node.last_index() > applied(node);
         self.cluster
             .tally_for(leader, &has)
             .is_enough()
@@ -408,6 +409,7 @@ impl<'a> Telling<'a> {
                 qid: queue.qid,
                 size: queue.size,
                 has_others: leader.queues.count > 1,
+                has_unapplied: self.cluster.members_only().any(may_have_in_log),
                 items: queue.items.iter().copied().take(NAMED_MAX).collect(),
                 nodes: self
                     .cluster

@@ -417,10 +417,14 @@ fn text(claim: &Claim) -> String {
             size,
             items,
             has_others,
+            has_unapplied,
             nodes,
             ..
         } => {
-            let place = on_nodes(nodes.len());
+            let mut place = on_nodes(nodes.len());
+            if *has_unapplied && !*has_others {
+                place = format!("in the queue {place}");
+            }
             match &items[..] {
                 _ if *has_others => format!("Nothing is lost: queue {qid} is whole {place}."),
                 _ if *size > items.len() as u64 => {

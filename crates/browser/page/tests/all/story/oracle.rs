@@ -315,7 +315,7 @@ impl Oracle<'_> {
                 };
                 self.events_from(self.began).any(deposes) && self.is(*leader, leads)
             }
-            C::NothingLost { leader, qid, size, items, has_others, nodes } => {
+            C::NothingLost { leader, qid, size, items, has_others, nodes, .. } => {
                 let has_items = |id: &NodeId| {
                     self.has(*id, |node| {
                         (node.queues.queues.iter()).any(|queue| (queue.qid, queue.size) == (*qid, *size) && queue.items.starts_with(items))
