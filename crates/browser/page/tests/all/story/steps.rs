@@ -300,6 +300,12 @@ fn each_episode_of_a_run_that_breaks_a_guarantee_tells_something() {
         assert!(!whole.contains(&Claim::Pending.to_string()), "{rule:?}: {whole}");
         let is_about_reads = rule.name().contains("read") || rule == Rule::OnlyAcceptanceConfirms;
         assert!(!is_about_reads || whole.contains("outdated copy"), "{whole}");
+        if rule == Rule::ConfirmLeadershipBeforeRead {
+            assert!(
+                !whole.contains("earlier requests"),
+                "each of its few calls is told: {whole}"
+            );
+        }
     }
 }
 

@@ -18,6 +18,8 @@ use crate::run::Run;
 pub(super) const FIRST_ID: u32 = 1 << 30;
 /// Real nodes learn of one click within this time of each other.
 const GESTURE_SPREAD: Duration = Duration::from_millis(20);
+/// A scenario with so few calls has no load. In a reduced run, each of them is needed for the violation.
+const TOLD_CALLS_MAX: usize = 12;
 
 /// What the input of a node shows.
 enum Sign {
@@ -33,10 +35,11 @@ impl Run {
         let mut entries = self.guess_acts(from.max(self.first_state()), until);
         entries.extend(self.branched_from.map(|(_, at)| (at, Record::Rollback)));
         let mut count = 0;
+        let is_short = (self.scenario.as_ref()).is_some_and(|scenario| scenario.operations.len() <= TOLD_CALLS_MAX);
         let caller_of =
             |calls: &mut Calls, at, _, operation: &ftqueue::Operation| match calls.take_from_line(at, operation) {
                 Some(id) => Caller::Told(id),
-                None if calls.recent.is_load(at, Author::Script) => Caller::Load,
+                None if !is_short && calls.recent.is_load(at, Author::Script) => Caller::Load,
                 None => {
                     count += 1;
                     let id = ActionId(2 * FIRST_ID + count);
