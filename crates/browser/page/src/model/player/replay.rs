@@ -196,10 +196,11 @@ impl Model {
                 _ => {}
             }
             replay.pacer.note_seen(replay.asked);
+            let is_load = self.shown_story().episode(episode).is_some_and(Episode::is_load);
             let pace = if waits {
                 replay.pacer.hold(self.shown(), replay.asked, None)
-            } else if self.has_call_in_line() && self.shown().leader().is_some() {
-                // As in the present, the opening of a session and of a queue is not slowed.
+            } else if is_load || (self.has_call_in_line() && self.shown().leader().is_some()) {
+                // As in the present, a load is not slowed, nor is the opening of a session and of a queue.
                 Pace::full(&self.settings)
             } else {
                 replay.pacer.pace(self.shown(), replay.asked, self.wall_ms, None)
@@ -211,6 +212,7 @@ impl Model {
                 let next = replay.asked + Duration(((passed_ms * pace.rate * 1e3) as u64).max(1));
                 // The shown instant does not tell when a client or a late node sends the next message.
                 let sent = self.shown_lanes().first_message(replay.asked + Duration(1));
+                let sent = sent.filter(|_| !is_load);
                 let sentence = self.shown_story().after(replay.reader.place());
                 let stops = [pace.until, sent, sentence.map(|(_, at)| at), Some(replay.until)];
                 let next = stops.into_iter().flatten().fold(next, Instant::min);
