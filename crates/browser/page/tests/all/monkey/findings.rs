@@ -1,6 +1,7 @@
 //! The story of the live run tells what the recorder's checkers find in it.
 
 use page::model::Command;
+use page::model::player::PlayerCommand;
 use page_protocol::{Finding, Harm};
 use raft_core::{Features, Rule, Rules};
 use story::{Claim, Sentence, Tempo};
@@ -61,6 +62,11 @@ fn each_click_that_leads_to_a_wrong_step_tells_it() {
             page.wait(500.0);
             page.send(Command::Push);
             page.wait(1_500.0);
+            // The page goes back to a first violation, and a click there would make a branch.
+            page.send(PlayerCommand::ShowPresent);
+            page.wait_for_recorder();
+            let own = page.model.live_story().episodes().iter().filter(|it| it.is_by_person());
+            assert_eq!(own.count(), 2 + push, "seed {seed}");
             let episode = page.model.live_story().episodes().last().unwrap();
             let is_wrong_step = |told: &&Sentence| matches!(told.claim, Claim::Found(Finding::WrongStep { .. }));
             let count = episode.sentences.iter().filter(is_wrong_step).count();
