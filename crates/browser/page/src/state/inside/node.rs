@@ -105,7 +105,9 @@ pub fn on_disk(node: &Node, status: &Status) -> Vec<Field> {
 pub fn in_memory(node: &Node, status: &Status, now: Instant) -> Vec<Field> {
     let id = node.id;
     if !node.is_up() {
-        let gone = |(name, meaning)| field(id, name, NOTHING.to_owned(), meaning, "state");
+        // Nobody starts a removed node again.
+        let future = |meaning| if node.is_removed() { "" } else { meaning };
+        let gone = |(name, meaning)| field(id, name, NOTHING.to_owned(), future(meaning), "state");
         return [
             ("role", "it will start as a follower"),
             ("commitIndex", "a leader will tell it again"),
