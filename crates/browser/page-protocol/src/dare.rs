@@ -58,6 +58,8 @@ pub enum Position {
     Divided { item: i64 },
     /// The push of the item is confirmed, and so many of all nodes have it on their disks.
     Confirmed { item: i64, disks: usize, all: usize },
+    /// The push of the item is confirmed, but it is in no node's memory, and on no disk.
+    Vanished { item: i64 },
     /// The push of the item has no answer, and so many of all nodes have it on their disks.
     Unanswered { item: i64, disks: usize, all: usize },
     /// No running node is a leader.
@@ -73,6 +75,7 @@ impl fmt::Display for Position {
             Position::Confirmed { item, disks, all } => {
                 format!("You have your “ok” for {item}. It is on {disks} of {all} disks.")
             }
+            Position::Vanished { item } => format!("You have your “ok” for {item}, but no log has it any more."),
             Position::Unanswered { item, disks, all } => {
                 format!("{item} is on {disks} of {all} disks, but you have no answer yet.")
             }

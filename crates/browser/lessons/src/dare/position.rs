@@ -2,7 +2,7 @@
 
 use ftqueue::{Command, Operation, Write};
 use page_protocol::DarePosition as Position;
-use raft_core::{Duration, Instant, LogIndex, Payload, Role};
+use raft_core::{Duration, Entry, Instant, LogIndex, Payload, Role};
 
 use crate::moment::{Call, Member, Moment};
 
@@ -24,7 +24,9 @@ pub(super) fn of(moment: &Moment, began: Instant) -> Option<Position> {
         .max_by_key(|push| push.call.ended.map(|(at, _)| at));
     let is_news = |push: &&Push| push.call.ended.is_some_and(|(at, _)| moment.at.since(at) <= NEWS);
     let all = ids.len();
-    if let Some(&Push { item, .. }) = confirmed.filter(|_| is_divided) {
+    if let Some(&Push { item, .. }) = confirmed.filter(|push| push.is_in_no_log) {
+        Some(Position::Vanished { item })
+    } else if let Some(&Push { item, .. }) = confirmed.filter(|_| is_divided) {
         Some(Position::Divided { item })
     } else if let Some(&Push { item, disks, .. }) = confirmed.filter(is_news) {
         Some(Position::Confirmed { item, disks, all })
@@ -43,6 +45,8 @@ struct Push<'a> {
     item: i64,
     /// How many nodes have flushed it.
     disks: usize,
+    /// Whether all logs lack it, and no snapshot can hide it.
+    is_in_no_log: bool,
 }
 
 impl<'a> Push<'a> {
@@ -50,12 +54,14 @@ impl<'a> Push<'a> {
         let Operation::Write(write @ Write::Push { item, .. }) = &call.operation else {
             return None;
         };
+        let is_own = |entry: &Entry<Command>| matches!(&entry.payload, Payload::Command(Command::Write { write: own, .. }) if own == write);
         let has_flushed = |member: &&Member| {
             member.view().is_some_and(|view| {
                 let mut flushed = (1..=view.durable_index.0).filter_map(|index| view.entry(LogIndex(index)));
-                flushed.any(|entry| matches!(&entry.payload, Payload::Command(Command::Write { write: own, .. }) if own == write))
+                flushed.any(is_own)
             })
         };
+        let mut views = moment.members.iter().filter_map(Member::view);
         let equal = moment
             .past
             .calls
@@ -65,6 +71,7 @@ impl<'a> Push<'a> {
             call,
             item: *item,
             disks: moment.members.iter().filter(has_flushed).count(),
+            is_in_no_log: views.all(|view| view.snapshot.is_none() && !view.log.iter().any(is_own)),
         })
     }
 }

@@ -3,7 +3,7 @@
 use ftqueue::Operation;
 use node::codec::decode;
 use page::state::learn::moves::moves;
-use page_protocol::{DARES, DareView, Harm, LearnRequest, LessonFile, ToRecorder};
+use page_protocol::{DARES, DarePosition, DareView, Harm, LearnRequest, LessonFile, ToRecorder};
 use raft_core::{NodeId, Rule};
 use story::requests::{EpisodeRequest as Ask, Pair, Passage};
 use story::what_if::Change;
@@ -322,5 +322,19 @@ fn pushes_on_one_side_keep_their_order_after_a_repair_and_a_reload() {
         let mut later = crate::told_runs::tab();
         learn(&mut later, LearnRequest::Open(file(rule, seed), earlier.clone()));
         assert_eq!(later.lesson.bookmark.attempt, earlier.attempt, "seed {seed}");
+    }
+}
+
+#[test]
+fn the_crash_that_erases_the_last_copy_of_a_confirmed_item_is_told() {
+    for seed in 0..sweep::size(2, 20) {
+        let mut tab = open(Rule::WaitForFsync, seed);
+        play(&mut tab, &["1 push 1 7", "crash 1", "crash 2"]);
+        assert!(matches!(
+            dare(&tab).position,
+            Some(DarePosition::Confirmed { item: 7, .. })
+        ));
+        play(&mut tab, &["crash 3"]);
+        assert_eq!(dare(&tab).position, Some(DarePosition::Vanished { item: 7 }));
     }
 }

@@ -334,6 +334,10 @@ impl Truth<'_> {
                 self.confirmed(item) > 0 && ids.iter().all(|id| is_led(side(*id)))
             }
             Position::Confirmed { item, disks, all } => self.confirmed(item) > 0 && is_on(item, disks, all),
+            Position::Vanished { item } => {
+                let is_push = |entry: &raft_core::Entry<Command>| matches!(&entry.payload, Payload::Command(Command::Write { write, .. }) if pushes(write, item));
+                self.confirmed(item) > 0 && !self.nodes.iter().any(|(node, _)| node.view().log.iter().any(is_push))
+            }
             Position::Unanswered { item, disks, all } => self.confirmed(item) == 0 && is_on(item, disks, all),
             Position::NoLeader => ids.iter().all(|id| self.leader(*id).is_none()),
             Position::Cut => (ids.iter()).any(|from| ids.iter().any(|to| self.is_cut(*from, *to))),

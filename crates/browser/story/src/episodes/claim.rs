@@ -172,12 +172,13 @@ pub enum Claim {
     },
     /// The node has booted without the entries from `index` on, which it had before its crash.
     Forgets { node: NodeId, index: LogIndex },
-    /// The node stores entries of the leader at these indexes.
+    /// The node stores entries of the leader at these indexes. Without a rule, the leader can have the first one `elsewhere`.
     Copies {
         node: NodeId,
         leader: NodeId,
         first: LogIndex,
         last: LogIndex,
+        elsewhere: Option<LogIndex>,
     },
     /// The node drops entries that conflict with the leader's, from `index` on.
     Drops { node: NodeId, index: LogIndex },

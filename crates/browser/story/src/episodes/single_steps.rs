@@ -1,10 +1,11 @@
 //! Tells each new entry of a run that consists of single steps, such as the way to given logs. No client explains its entries.
 
-use raft_core::{Duration, Role};
+use raft_core::{Duration, LogIndex, NodeId, Role};
 
 use super::claim::Claim;
 use super::log_ends::log_ends;
 use super::scene::{Rank, Telling};
+use crate::cluster::Cluster;
 use crate::journal::ToldAct;
 
 /// With so slow a heartbeat, no timer runs out by itself: a search or a script makes each step.
@@ -57,10 +58,20 @@ impl Telling<'_> {
                     leader,
                     first,
                     last,
+                    elsewhere: other_index(self.cluster, (node, first), leader),
                 },
                 None => continue,
             };
             self.draft(self.now, status.term, Rank::Detail, SENTENCES_MAX, claim);
         }
     }
+}
+
+/// Returns the later index at which a leader has an entry of a node, unless it has it at the same one.
+fn other_index(cluster: &Cluster, (node, index): (NodeId, LogIndex), leader: NodeId) -> Option<LogIndex> {
+    let (entry, leader) = (cluster.node(node)?.entry(index)?, cluster.node(leader)?);
+    let mut indexes = (index.0..=leader.last_index().0).map(LogIndex);
+    indexes
+        .find(|own| leader.entry(*own) == Some(entry))
+        .filter(|own| *own != index)
 }

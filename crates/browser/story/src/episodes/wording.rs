@@ -185,13 +185,12 @@ fn text(claim: &Claim) -> String {
             leader,
             first,
             last,
-        } if first == last => format!("{node} gets its entry {first} from {leader}."),
-        C::Copies {
-            node,
-            leader,
-            first,
-            last,
-        } => format!("{node} gets its entries {first} to {last} from {leader}."),
+            elsewhere,
+        } => match elsewhere {
+            Some(index) => format!("{node} stores entry {index} of {leader} in the wrong place, as its entry {first}."),
+            None if first == last => format!("{node} gets its entry {first} from {leader}."),
+            None => format!("{node} gets its entries {first} to {last} from {leader}."),
+        },
         C::Forgets { node, index } => format!("{node} no longer has entry {index}, because that was not on its disk."),
         C::Drops { node, .. } => {
             format!("{node} drops the end of its log, because the leader has other entries there.")

@@ -288,7 +288,11 @@ fn each_sentence_about_a_single_step_is_true_with_and_without_a_rule() {
 
 #[test]
 fn each_episode_of_a_run_that_breaks_a_guarantee_tells_something() {
-    let few = [Rule::TruncateOnlyOnConflict, Rule::ConfirmLeadershipBeforeRead];
+    let few = [
+        Rule::TruncateOnlyOnConflict,
+        Rule::ConfirmLeadershipBeforeRead,
+        Rule::CheckPreviousEntry,
+    ];
     for &rule in sweep::size(&few[..], Rule::ALL) {
         let Ok(run) = recorder::broken_run(rule, |_| true) else {
             continue;
@@ -300,6 +304,10 @@ fn each_episode_of_a_run_that_breaks_a_guarantee_tells_something() {
         assert!(!whole.contains(&Claim::Pending.to_string()), "{rule:?}: {whole}");
         let is_about_reads = rule.name().contains("read") || rule == Rule::OnlyAcceptanceConfirms;
         assert!(!is_about_reads || whole.contains("outdated copy"), "{whole}");
+        assert!(
+            rule != Rule::CheckPreviousEntry || whole.contains("in the wrong place"),
+            "{whole}"
+        );
         if rule == Rule::ConfirmLeadershipBeforeRead {
             assert!(
                 !whole.contains("earlier requests"),

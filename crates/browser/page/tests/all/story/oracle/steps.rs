@@ -59,8 +59,9 @@ impl Oracle<'_> {
             C::Adds { leader, first, last, term } => self.changes_in_all(leader, |before, now| {
                 now.status.role == Role::Leader && all(first, last).all(|it| before.entry(it).is_none() && term_at(now, it) == Some(term))
             }),
-            C::Copies { node, leader, first, last } => self.changes_in_all(node, |before, now| {
+            C::Copies { node, leader, first, last, elsewhere } => self.changes_in_all(node, |before, now| {
                 before.entry(first) != now.entry(first)
+                    && self.ever(leader, |own| own.entry(elsewhere.unwrap_or(first)) == now.entry(first))
                     && self.ever(leader, |own| own.status.role == Role::Leader && all(first, last).all(|it| now.entry(it).is_some_and(|entry| own.log.contains(entry))))
             }),
             C::Forgets { node, index } => {
