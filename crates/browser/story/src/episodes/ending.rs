@@ -5,6 +5,7 @@ use node::protocol::{ITEMS_SHOWN_MAX, MessageSummary};
 use raft_core::{Duration, Instant, LogIndex, Payload, Role, Timing};
 
 use super::Sentence;
+use super::calls::Call;
 use super::claim::Claim;
 use super::commits::{confirmed_by, will_commit};
 use super::ledger::{LeaderFinding, write_id};
@@ -125,8 +126,8 @@ impl<'a> Telling<'a> {
         self.cluster.flights.round_trip_ms(since, self.now)
     }
 
-    /// Reports whether a leader without a majority may still take a call, or commit one with the answer of a node that
-    /// has stopped since.
+    /// Reports whether a leader without a majority may still take a call, answer one that it has just committed, or commit one
+    /// with the answer of a node that has stopped since.
     fn may_serve_call(&self) -> bool {
         let (cluster, heartbeat) = (self.cluster, self.timing.heartbeat);
         let Some(leader) = cluster.leader() else { return false };
@@ -140,7 +141,8 @@ impl<'a> Telling<'a> {
         // The result follows the answer a moment later.
         let since = Instant(self.now.0.saturating_sub(heartbeat.0)).max(self.scene.began);
         let is_call = matches!(self.scene.gesture.first, ToldAct::Call(_));
-        (is_call && is_new)
+        let is_committed = |call: &Call| call.entries(leader).any(|(_, index)| index <= leader.last_committed());
+        (is_new && (is_call || self.calls.waiting().is_some_and(is_committed)))
             || (self.calls.waiting().is_some() && cluster.flights.between(since, self.now).any(is_late_answer))
     }
 
