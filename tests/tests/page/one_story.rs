@@ -78,6 +78,8 @@ fn pushes_on_both_sides_of_a_cut() {
         page.click(".you");
         press(page, "push", "on the large side");
         press(page, "repair", "You repaired");
+        // A link to an episode that is still open would lack its end.
+        says(page, ".story-log", "Nothing is lost: 42, 19 and 7");
         compare(page, "one-story-cut");
     });
 }
