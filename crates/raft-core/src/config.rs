@@ -59,7 +59,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns the number of founders that form a majority. This is for hosts: the core counts the current voters, in `majority_of`.
+    /// Returns the number of founders that form a majority. This is for hosts: the core counts the current voters.
     pub fn majority(&self) -> usize {
         self.members.len() / 2 + 1
     }

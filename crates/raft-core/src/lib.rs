@@ -111,16 +111,20 @@
 //! - Empty disks do not show whether a cluster is new. With [`EmptyDisk::Unknown`], the default of [`NodeSettings`], a majority of empty
 //!   founders that reaches no node with data starts a second history. The core does not notice that, and the machines differ when such a
 //!   node returns. So record the first start outside of the node's disk, and pass [`EmptyDisk::Wiped`] from then on.
-//! - [`Rules`] can switch off parts of the protocol, to show what they are for. Then no guarantee holds, except that the core
-//!   does not panic.
+//! - [`Rules`] can switch off parts of the protocol, to show what they are for, and [`Edits`] can replace its deciding lines.
+//!   Then no guarantee holds, except that the core does not panic.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
 mod compat;
 mod config;
+mod decider;
+mod decisions;
+mod edit;
 mod event;
 mod ids;
 mod io;
+mod line;
 mod machine;
 mod membership;
 mod message;
@@ -141,12 +145,16 @@ pub use config::{
     INFLIGHT_BYTES_MAX, KEPT_FOR_TRANSFER, KEPT_FOR_TRANSFER_ENTRIES_MAX, MEMBERS_MAX, PENDING_REQUESTS_MAX,
     SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES_MAX, SNAPSHOT_PARTS_INFLIGHT_MAX,
 };
+pub use decider::Difference;
+pub use decisions::Line;
+pub use edit::{EDIT_OPERATIONS_MAX, EDITED_TIMEOUT_MS_MAX, Edit, EditOperation, Edits, Operator};
 pub use event::{
     AppendRefusal, ChangeHold, CommitHold, Delay, Event, FollowReason, IgnoreReason, LeadershipEvent, Malformed,
     MembershipEvent, RejoinEnd, TransferReason, VoteRefusal,
 };
 pub use ids::{Duration, Instant, LogIndex, NodeId, Term};
 pub use io::{HardState, Input, Outbox, Outcome, Persist, PersistId, Ticket};
+pub use line::ValueKind;
 pub use machine::Machine;
 pub use membership::{ADDRESS_BYTES_MAX, Change, Configuration, Member, Refusal, Standing};
 pub use message::{

@@ -2,13 +2,13 @@
 //!
 //! | modules | content |
 //! |---|---|
-//! | `figure2` | the basic algorithm: **begin here** |
+//! | `figure2` | the basic algorithm, around the lines of `decisions.rs` |
 //! | `snapshots`, `snapshot_transfer` | figure 13 |
 //! | `extensions` | pre-vote, check-quorum, reads, changes of the members, transfer of leadership |
 //! | `rejoin` | the repair of a node that has lost its disk |
 //! | `log`, `writes`, `timer`, `quorum`, `members`, `candidate`, `leader`, `proposals` | the bookkeeping below all of these |
 //! | `boot`, `serialize`, `validate_message`, `validate_state` | checks of everything that comes from outside |
-//! | `report`, `without_rules`, `alterations`, `normalize` | events, the mistakes that a person can cause, and help for searches |
+//! | `report`, `without_rules`, `edited`, `alterations`, `normalize` | events, the mistakes that a person can cause, and help for searches |
 //!
 //! [`Raft::take`] gives an input to its module, and then draws the consequences in `settle`: votes, commits, applied entries, answered reads.
 //! [`Raft::flush`] does the work that several inputs can share: snapshots, the write, and the messages.
@@ -16,6 +16,7 @@
 mod alterations;
 mod boot;
 mod candidate;
+mod edited;
 mod extensions;
 mod figure2;
 mod leader;
@@ -40,6 +41,7 @@ use std::collections::VecDeque;
 use rand::rngs::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
+use crate::decider::Decider;
 use crate::{
     Config, Duration, EmptyDisk, HardState, Input, Instant, LogIndex, Machine, Message, NodeId, Options, Outbox,
     Revision, Role, Rules, Snapshot, Term, View,
@@ -116,7 +118,8 @@ pub struct Raft<M: Machine> {
     proposals: VecDeque<Proposal>,
     /// After a snapshot that was too large: the applied entry at which the node tries again. A deserialized node tries at once.
     snapshot_retry: LogIndex,
-    /// These two are not serialized, so that the bytes of a state do not depend on them.
+    /// These three are not serialized, so that the bytes of a state do not depend on them.
+    decider: Decider,
     revision: Revision,
     reporter: Reporter,
 }
@@ -150,7 +153,7 @@ impl<M: Machine> Raft<M> {
     pub fn set_rules(&mut self, rules: Rules) {
         self.config.rules = rules;
         self.machine.set_rules(&rules);
-        self.assign_seats();
+        self.set_edits(self.edits().clone());
     }
 
     /// Returns the options of the node.

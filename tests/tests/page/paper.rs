@@ -53,7 +53,7 @@ fn lines_of_the_paper_light_up_and_lead_to_their_instants(page: &Page) {
     page.click("[data-do=show-code]");
     says("#code-dialog[open] h2", "With the votes of a majority");
     says("#code-dialog .marked:not(.comment)", "if tally.is_enough()");
-    says("#code-dialog pre:last-child", "fn majority_of");
+    says("#code-dialog pre:last-child", "fn votes_needed");
     page.click("#code-dialog .dialog-buttons button");
 
     page.click("[data-line=snapshot-save]");

@@ -276,6 +276,7 @@ impl Node {
             NodeInput::Rejoin => identity::rejoin(&mut self.raft, self.now, &mut self.core_outbox),
             NodeInput::GoOnAfter(term) => self.raft.rely_on_answers(self.now, term, &mut self.core_outbox),
             NodeInput::SetRevision(revision) => self.raft.set_revision(revision),
+            NodeInput::SetEdits(edits) => self.edit_after_boot(edits, out),
             NodeInput::SetNextIndex(follower, index) => self.raft.set_next_index(follower, index),
             NodeInput::StepDownEarly | NodeInput::Disconnected(_) if self.paused => {}
             NodeInput::StepDownEarly => {
@@ -444,7 +445,8 @@ impl Node {
     pub fn restarted(mut self) -> Result<Node, BootError> {
         let config = self.config_for(self.boot, self.raft.config().seed);
         let (file, flushed) = self.copy_disk();
-        let (node, _) = Node::boot(config, [&file[..flushed], &[]], self.now, &mut NodeOutbox::default())?;
+        let (mut node, _) = Node::boot(config, [&file[..flushed], &[]], self.now, &mut NodeOutbox::default())?;
+        node.edit_after_boot(self.raft.edits().clone(), &mut NodeOutbox::default());
         Ok(node)
     }
 

@@ -6,7 +6,9 @@
 //! 4. `servers`: the rules for all servers, for followers and for candidates.
 //! 5. `leaders`: how a leader replicates and commits.
 //!
-//! Each `debug_assert!` states what its function relies on. It must hold for any input, even with rules switched off.
+//! A call of `decider.is_up_to_date` and the like is a call of that function in `decisions.rs`.
+//!
+//! Each `debug_assert!` states what its function relies on. It must hold for any input, even with rules switched off or lines edited.
 //!
 //! On a first reading, three things can be skipped:
 //!

@@ -1,9 +1,9 @@
 //! Counts majorities: one of the voters, or in a joint configuration one of the old and one of the new voters (§6).
 
 use super::{Raft, RoleState};
-use crate::{Machine, NodeId, Standing};
+use crate::{Line, Machine, NodeId, Standing};
 
-/// The decision for which nodes are counted. The counts differ only if rules are switched off.
+/// The decision for which nodes are counted. The counts differ only if rules are switched off, or lines are edited.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Decision {
     Election,
@@ -98,13 +98,22 @@ impl<M: Machine> Raft<M> {
                 Decision::Commit => rules.commit_by_both_majorities,
             };
         [
-            self.majority_of(configuration.voters().count()),
+            self.needed_of(decision, configuration.voters().count()),
             if needs_both {
-                self.majority_of(configuration.next_voters().count())
+                self.needed_of(decision, configuration.next_voters().count())
             } else {
                 0
             },
         ]
+    }
+
+    /// Returns how many of so many voters a decision needs: at least one. More than all are never reached.
+    fn needed_of(&self, decision: Decision, voters: usize) -> usize {
+        let line = match decision {
+            Decision::Election => Line::VotesNeeded,
+            Decision::Commit => Line::CopiesNeeded,
+        };
+        self.decider.decide(line, &[voters as u64]).clamp(1, voters as u64 + 1) as usize
     }
 
     /// Stores with each follower in which majorities it counts, so that no count has to search the configuration.

@@ -14,7 +14,8 @@ use super::extensions::timeouts::Delays;
 use super::members::Members;
 use super::rejoin::Rejoining;
 use super::{Raft, RoleState};
-use crate::{Config, Duration, ExtendedConfig, LogIndex, Machine, Options, Revision};
+use crate::decider::Decider;
+use crate::{Config, Duration, Edits, ExtendedConfig, LogIndex, Machine, Options, Revision};
 
 #[derive(PartialEq, Serialize, Deserialize)]
 struct Extension {
@@ -116,6 +117,7 @@ impl<'de, M: Machine<Command: Deserialize<'de>> + Deserialize<'de>> Deserialize<
         let mut rng = ChaCha8Rng::from_seed(seed);
         rng.set_word_pos(word_position);
         let mut raft = Raft {
+            decider: Decider::new(config.rules, Edits::default()),
             config,
             options,
             machine,

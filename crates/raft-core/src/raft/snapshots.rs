@@ -22,6 +22,7 @@ use super::log::Log;
 use super::report::Reporter;
 use super::snapshot_transfer::{Parts, SnapshotTransfer};
 use super::{Out, Raft, RoleState};
+use crate::decisions::Decides;
 use crate::{
     AppendRefusal, Configuration, Event, IgnoreReason, InstallOutcome, InstallSnapshot, InstallSnapshotReply,
     KEPT_FOR_TRANSFER, KEPT_FOR_TRANSFER_ENTRIES_MAX, LogIndex, Machine, Message, NodeId, Outbox, Revision,
@@ -150,7 +151,7 @@ impl<M: Machine> Raft<M> {
         let (term, last_included_index, read_round) = (part.term, part.last_included_index, part.read_round);
         let question = part.question;
         // Figure 13, step 1: refuse a leader of an older term, as for an append.
-        let outcome = if term < ours && self.config.rules.refuse_stale_append {
+        let outcome = if !self.decider.obeys_leader(term.0, ours.0) {
             self.reporter.report(
                 out,
                 Event::AppendRefused { leader: from, reason: AppendRefusal::StaleTerm { ours } },
@@ -225,7 +226,9 @@ impl<M: Machine> Raft<M> {
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
         // Figure 13, step 6: our log has the snapshot's last entry, and so all before it. We keep the log, because we may have
         // acknowledged the later entries.
-        if self.log.term_at(index) == Some(term) && index > self.commit_index {
+        let has_last_entry = self.log.term_at(index) == Some(term) && index > self.commit_index;
+        let keeps_log = self.decider.keeps_log(has_last_entry);
+        if keeps_log && has_last_entry {
             self.reporter.report(
                 out,
                 Event::CommitAdvanced { from: self.commit_index, to: index, copies: Vec::new() },
@@ -244,10 +247,10 @@ impl<M: Machine> Raft<M> {
             },
         );
         // Figure 13, step 7: drop the whole log. It is too short, or continues an entry that was never committed.
-        let tail = if self.config.rules.drop_log_behind_snapshot {
-            Vec::new()
-        } else {
+        let tail = if keeps_log {
             self.log.split_off(index.next())
+        } else {
+            Vec::new()
         };
         self.log = Log::new(index, term, tail);
         // Figure 13, step 8: take the machine from the snapshot.
@@ -275,7 +278,7 @@ impl<M: Machine> Raft<M> {
         };
         match reply.outcome {
             InstallOutcome::Installed => {
-                let match_index = reply.last_included_index;
+                let match_index = reply.last_included_index.min(self.log.last_index());
                 if leader.record_installed(position, match_index) {
                     self.reporter
                         .report(out, Event::Matched { follower: from, match_index });

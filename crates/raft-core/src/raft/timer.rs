@@ -4,7 +4,8 @@ use rand::RngExt;
 use serde::{Deserialize, Serialize};
 
 use super::{Out, Raft, RoleState};
-use crate::{Delay, Duration, Event, IgnoreReason, Instant, Machine, Malformed, Timing};
+use crate::decisions::Decides;
+use crate::{Delay, Duration, EDITED_TIMEOUT_MS_MAX, Event, IgnoreReason, Instant, Machine, Malformed, Timing};
 
 /// The running timer: the election timeout of a follower or candidate, or the heartbeat interval of a leader.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -48,8 +49,20 @@ impl<M: Machine> Raft<M> {
     pub(super) fn draw_timeout(&mut self) -> Duration {
         let timing = self.config.timing;
         let drawn = self.rng.random_range(timing.election_min.0..=timing.election_max.0);
+        let decided = self.decided_timeout(drawn);
         // Extension: measured delays and a low priority make the timeout longer.
-        self.adjusted_timeout(drawn)
+        self.adjusted_timeout(decided)
+    }
+
+    /// Returns the election timeout for so many drawn microseconds. Its line counts in milliseconds.
+    #[inline]
+    pub(super) fn decided_timeout(&mut self, drawn_us: u64) -> u64 {
+        let Timing { election_min, election_max, .. } = self.config.timing;
+        let [drawn, shortest, longest] = [drawn_us, election_min.0, election_max.0].map(|us| us / 1_000);
+        match self.decider.election_timeout(drawn, shortest, longest) {
+            same if same == drawn => drawn_us,
+            other => other.clamp(1, EDITED_TIMEOUT_MS_MAX) * 1_000,
+        }
     }
 
     /// Lets the election timer end after `timeout`, unless it ends earlier anyway.
@@ -86,6 +99,7 @@ impl<M: Machine> Raft<M> {
     /// - If the host did give a tick, no leader had sent a message. The node becomes candidate as soon as no write is in progress.
     pub(super) fn reset_timer_after_write(&mut self, hard_state_is_new: bool) {
         let voted = hard_state_is_new && self.hard_state.voted_for.is_some() && self.hard_state_counts();
+        let voted = voted && (self.hard_state.voted_for == Some(self.config.id) || self.decider.restarts_timer(true));
         let missed = !self.timer.put_off && self.now >= self.timer.deadline;
         if voted || missed {
             self.timer.deadline = self.now + self.timer.timeout;

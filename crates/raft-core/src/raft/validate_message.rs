@@ -3,8 +3,8 @@
 use super::{Raft, RoleState, SNAPSHOT_INDEX_MAX, TERM_MAX};
 use crate::{
     APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, AppendEntries, AppendEntriesReply, AppendOutcome, IgnoreReason,
-    InstallOutcome, InstallSnapshot, InstallSnapshotReply, LogIndex, Machine, Malformed, Message, NodeId, Payload,
-    SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX, Term,
+    InstallOutcome, InstallSnapshot, InstallSnapshotReply, Line, LogIndex, Machine, Malformed, Message, NodeId,
+    Payload, SNAPSHOT_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX, Term,
 };
 
 impl<M: Machine> Raft<M> {
@@ -37,7 +37,8 @@ impl<M: Machine> Raft<M> {
     /// Returns the index of the first committed entry that an append contradicts. This is checked before anything else, because a
     /// node must not adopt the term of a sender that contradicts committed entries.
     fn contradiction(&self, append: &AppendEntries<M::Command>) -> Option<LogIndex> {
-        if append.term < self.hard_state.term && self.config.rules.refuse_stale_append {
+        let (theirs, ours) = (append.term.0, self.hard_state.term.0);
+        if theirs < ours && self.decider.decide(Line::ObeysLeader, &[theirs, ours]) == 0 {
             return None; // The node refuses it because of its term.
         }
         let differs = |index: LogIndex, term: Term| self.is_committed_otherwise(index, term);

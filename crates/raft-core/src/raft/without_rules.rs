@@ -1,7 +1,8 @@
-//! The mistakes that a node makes if a rule of figure 2 is switched off, where they need more than a line.
+//! The mistakes that a node makes if a rule of figure 2 is switched off or its line is edited, where they need more than a line.
 
+use super::leader::Leader;
 use super::{Out, Raft, RoleState};
-use crate::{Entry, LogIndex, Machine, Term};
+use crate::{Entry, LogIndex, Machine, Rules, Term};
 
 impl<M: Machine> Raft<M> {
     /// Without `newer_term_steps_down`: lets a candidate or leader keep its role in a new term. Returns whether the node is one.
@@ -23,9 +24,8 @@ impl<M: Machine> Raft<M> {
 
     /// Without `drop_tail_on_conflict`: returns the old entries that stay when `count` new ones replace those from `from` on.
     #[cold]
-    pub(super) fn tail_without_rule(&self, from: LogIndex, count: usize) -> Option<Vec<Entry<M::Command>>> {
-        let after = LogIndex(from.0.saturating_add(count as u64));
-        (!self.config.rules.drop_tail_on_conflict).then(|| self.log.tail(after).to_vec())
+    pub(super) fn tail_without_rule(&self, from: LogIndex, count: usize) -> Vec<Entry<M::Command>> {
+        self.log.tail(LogIndex(from.0.saturating_add(count as u64))).to_vec()
     }
 
     /// Returns the index and term of the last entry, to compare with a candidate's. Without `leader_keeps_its_vote`, a leader gets here
@@ -36,5 +36,13 @@ impl<M: Machine> Raft<M> {
             _ => self.log.last_index(),
         };
         (index, self.log.term_at(index).unwrap_or_default())
+    }
+}
+
+impl Leader {
+    /// Without `match_index_never_falls`: counts again after every confirmation, even one that changes nothing. Saved runs depend on it.
+    #[inline]
+    pub(super) fn recount_without_rule(&mut self, rules: &Rules) {
+        self.recount |= !rules.match_index_never_falls;
     }
 }

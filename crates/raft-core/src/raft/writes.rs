@@ -59,6 +59,13 @@ pub(super) struct Withheld<C> {
     pub(super) rests_on: LogIndex,
 }
 
+impl<C> Withheld<C> {
+    /// Reports whether it asks for a vote. All other messages that wait are replies.
+    pub(super) fn is_request(&self) -> bool {
+        matches!(self.message, Message::RequestVote(_) | Message::RequestVoteNow(_))
+    }
+}
+
 impl DiskState {
     pub(super) fn new(hard_state: HardState, last_index: LogIndex) -> DiskState {
         DiskState {
@@ -228,10 +235,8 @@ impl<M: Machine> Raft<M> {
             None
         };
         let waiting = std::mem::take(&mut self.withheld).into_iter();
-        let ready = waiting.filter(|waiting| {
-            let asks = matches!(waiting.message, Message::RequestVote(_) | Message::RequestVoteNow(_));
-            !asks && durable.is_some_and(|durable| waiting.rests_on <= durable)
-        });
+        let ready = waiting
+            .filter(|waiting| !waiting.is_request() && durable.is_some_and(|durable| waiting.rests_on <= durable));
         self.released.extend(ready.map(|waiting| (waiting.to, waiting.message)));
     }
 }

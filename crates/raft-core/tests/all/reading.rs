@@ -58,7 +58,7 @@ fn the_rules_of_figure_2_are_in_five_files() {
     for row in rules.lines().filter(|row| row.starts_with("figure 2")) {
         // The host stores the term and the vote in one record.
         assert!(
-            row.contains("| figure2/") || row.contains("| hard_state_in_one_record |"),
+            row.contains("| figure2/") || row.contains("/decisions::") || row.contains("| hard_state_in_one_record |"),
             "{row}"
         );
     }

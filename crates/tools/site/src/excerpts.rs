@@ -60,7 +60,8 @@ fn find_function(source: &[&str], name: &str) -> Option<Range<usize>> {
     let head = (source.iter()).position(|line| heads.iter().any(|head| line.contains(head)))?;
     let is_above = |line: &&&str| ["///", "#["].iter().any(|start| line.trim_start().starts_with(start));
     let above = source[..head].iter().rev().take_while(is_above).count();
-    let is_end = |line: &&str| line.trim() == "}" && indentation(line) == indentation(source[head]);
+    // A short function can end in the line in which it begins.
+    let is_end = |line: &&str| line.ends_with('}') && indentation(line) == indentation(source[head]);
     Some(head - above..head + source[head..].iter().position(is_end)? + 1)
 }
 

@@ -156,6 +156,12 @@ impl Review {
                     (value("their_last_term"), value("their_last_index"))
                         < (value("our_last_term"), value("our_last_index"))
                 }
+                "is_up_to_date" => {
+                    (value("their_term"), value("their_index")) < (value("our_term"), value("our_index"))
+                }
+                "is_vote_free" => text("has_voted") == "true" && text("voted_for_them") == "false",
+                "obeys_leader" => value("their_term") < value("our_term"),
+                "may_commit" => value("entry_term") != value("our_term"),
                 "vote-stale" => value("request.term") < value("self.hard_state.term"),
                 "vote-once" => {
                     !["None", &format!("Some({})", value("candidate"))].contains(&&**text("self.hard_state.voted_for"))
@@ -291,7 +297,7 @@ fn each_told_decision_of_a_run_with_faults_has_its_rule() {
         review.run = format!("seed {seed}");
         sentences(&told).for_each(|sentence| review.sentence(&mut tab, &told, sentence));
     }
-    review.end("follower-timeout vote-log vote-count commit-term start");
+    review.end("follower-timeout is_up_to_date vote-count votes_needed commit-term may_commit start");
 }
 
 #[test]
@@ -367,7 +373,7 @@ fn a_copy_of_the_receiver_does_with_a_message_what_the_receiver_then_does() {
         }
     }
     assert!(compared > 0);
-    review.end("append-mismatch append-commit confirmation retry vote-log vote-once higher-term follow pre-vote-count");
+    review.end("append-mismatch append-commit follower_commit confirmation match_index retry is_up_to_date vote-once is_vote_free higher-term follow pre-vote-count");
 }
 
 #[test]

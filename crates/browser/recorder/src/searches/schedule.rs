@@ -335,6 +335,7 @@ fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
         | NodeInput::Rejoin
         | NodeInput::GoOnAfter(_)
         | NodeInput::SetRevision(_)
+        | NodeInput::SetEdits(_)
         | NodeInput::SetNextIndex(..)
         | NodeInput::StepDownEarly
         | NodeInput::Arrive { .. }

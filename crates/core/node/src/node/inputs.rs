@@ -2,7 +2,7 @@
 
 use ftqueue::Command;
 use netem::LinkSettings;
-use raft_core::{Input, Instant, Message, NodeId, Outcome, PENDING_REQUESTS_MAX};
+use raft_core::{Edits, Input, Instant, Message, NodeId, Outcome, PENDING_REQUESTS_MAX};
 
 use super::{Node, NodeInput, NodeOutbox, WriteId};
 use crate::codec::{self, Envelope};
@@ -16,6 +16,12 @@ impl Node {
         if self.raft.accepts_sender(peer) {
             self.links.set(peer, settings, self.raft.config().seed);
         }
+    }
+
+    pub(super) fn edit_after_boot(&mut self, edits: Edits, out: &mut NodeOutbox) {
+        self.raft.set_edits(edits);
+        self.raft.edit_first_timeout(&mut self.core_outbox);
+        self.drain_core_outbox(out);
     }
 
     pub(super) fn alter_message(&mut self, message: MessageId, action: MessageAction) {

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use netem::LinkSettings;
-use raft_core::{Config, ExtendedConfig, LogIndex, NodeId, Options, Revision, Rules, Term, Timing};
+use raft_core::{Config, Edits, ExtendedConfig, LogIndex, NodeId, Options, Revision, Rules, Term, Timing};
 use serde::{Deserialize, Serialize};
 
 use crate::Epoch;
@@ -136,6 +136,8 @@ pub enum NodeInput {
     Rejoin,
     /// Nothing keeps a node whose folder was [put back](crate::put_back) from going on without a leader. It had reached this term.
     GoOnAfter(Term),
+    /// Makes a node that has just booted follow these edits. Only the simulator gives this input.
+    SetEdits(Edits),
 }
 
 /// What the host has to do after a step. Each step adds to the fields, so one outbox can serve many steps.

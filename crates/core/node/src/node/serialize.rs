@@ -1,6 +1,6 @@
 //! Saves a node as bytes, and restores it. Each addition follows the parts whose form is released.
 
-use raft_core::{LogIndex, Revision};
+use raft_core::{Edits, LogIndex, Revision};
 
 use super::Node;
 use crate::codec::{self, DecodeError};
@@ -14,12 +14,16 @@ impl Node {
         codec::append_as(PROTOCOL_VERSION, &self.keeps_queue_limit, &mut bytes);
         let marks: Vec<_> = self.inbound.headings().map(|heading| heading.mark).collect();
         let disks: Vec<_> = self.inbound.headings().map(|heading| heading.disk).collect();
-        let has_disks = self.names_disks || disks.iter().any(|disk| *disk > LogIndex::ZERO);
+        let is_edited = !self.raft.edits().is_empty();
+        let has_disks = is_edited || self.names_disks || disks.iter().any(|disk| *disk > LogIndex::ZERO);
         if has_disks || self.naming.is_some() || marks.iter().any(Option::is_some) {
             codec::append_as(PROTOCOL_VERSION, &(self.naming, marks), &mut bytes);
         }
         if has_disks {
             codec::append_as(PROTOCOL_VERSION, &(self.names_disks, disks), &mut bytes);
+        }
+        if is_edited {
+            codec::append_as(PROTOCOL_VERSION, self.raft.edits(), &mut bytes);
         }
         bytes
     }
@@ -45,14 +49,18 @@ impl Node {
             codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?
         };
         node.keeps_queue_limit = keeps_queue_limit;
+        let mut edits = Edits::default();
         if !rest.is_empty() {
             let ((naming, marks), rest): ((_, Vec<_>), _) =
                 codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?;
-            let (names_disks, disks): (_, Vec<_>) = if rest.is_empty() {
+            let ((names_disks, disks), rest): ((_, Vec<_>), _) = if rest.is_empty() {
                 Default::default()
             } else {
-                codec::decode(rest)?
+                codec::decode_start(PROTOCOL_VERSION, codec::MESSAGE_BYTES_MAX, rest)?
             };
+            if !rest.is_empty() {
+                edits = codec::decode(rest)?;
+            }
             (node.naming, node.names_disks) = (naming, names_disks);
             let mut disks = disks.into_iter();
             for (heading, mark) in node.inbound.headings_mut().zip(marks) {
@@ -62,6 +70,9 @@ impl Node {
         node.writer.set_members(&node.members);
         if node.is_sound() {
             node.find_name();
+            if !edits.is_empty() {
+                node.raft.set_edits(edits);
+            }
             Ok(node)
         } else {
             Err(DecodeError::Unsound)

@@ -2,6 +2,7 @@
 //!
 //! The numbers in the comments are those of the figure's five steps.
 
+use crate::decisions::Decides;
 use crate::raft::{Out, Raft, RoleState};
 use crate::{
     AppendEntries, AppendEntriesReply, AppendOutcome, AppendRefusal, Entry, Event, IgnoreReason, LogIndex, Machine,
@@ -14,10 +15,9 @@ impl<M: Machine> Raft<M> {
     pub(super) fn append_entries(&mut self, from: NodeId, mut append: AppendEntries<M::Command>, out: &mut Out<M>) {
         // `receive` has adopted a higher term.
         debug_assert!(append.term <= self.hard_state.term);
-        // Step 1 (§5.1): refuse a leader of an older term. A newer leader may have committed other entries since. The reply has
-        // our term, so the old leader steps down.
+        // Step 1 (§5.1): refuse a leader of an older term. The reply has our term, so the old leader steps down.
         let ours = self.hard_state.term;
-        if append.term < ours && self.config.rules.refuse_stale_append {
+        if !self.decider.obeys_leader(append.term.0, ours.0) {
             let reason = AppendRefusal::StaleTerm { ours };
             self.reporter.report(out, Event::AppendRefused { leader: from, reason });
             return self.reply_to_append(from, ours, &append, AppendOutcome::StaleTerm);
@@ -76,12 +76,7 @@ impl<M: Machine> Raft<M> {
     }
 
     /// Returns the reason why the append does not continue the log, or `None` if it does.
-    fn append_refusal(&self, append: &AppendEntries<M::Command>) -> Option<AppendRefusal> {
-        // A heartbeat is checked, too. Its reply also confirms the log up to the previous entry, and it can commit that far.
-        let rules = &self.config.rules;
-        if !rules.check_previous_entry || (append.entries.is_empty() && !rules.check_previous_entry_of_heartbeats) {
-            return None;
-        }
+    fn append_refusal(&mut self, append: &AppendEntries<M::Command>) -> Option<AppendRefusal> {
         // A snapshot has only committed entries, and every leader has the same ones (§7).
         let (prev_log_index, prev_log_term) = (append.prev_log_index, append.prev_log_term);
         if prev_log_index < self.log.base() {
@@ -89,13 +84,18 @@ impl<M: Machine> Raft<M> {
         }
         // Step 2 (§5.3): we must have the entry before the new ones, from the same term. That entry passed the same check when we
         // stored it, and so did the one before it. So one comparison shows that the logs are equal up to here: Log Matching.
-        match self.log.term_at(prev_log_index) {
-            None => Some(AppendRefusal::Gap { prev_log_index, last_index: self.log.last_index() }),
-            Some(our_term) if our_term != prev_log_term => {
-                Some(AppendRefusal::Mismatch { prev_log_index, prev_log_term, our_term })
-            }
-            Some(_) => None,
+        // A heartbeat is checked, too. Its reply also confirms the log up to the previous entry, and it can commit that far.
+        let (ours, entries) = (self.log.term_at(prev_log_index), append.entries.len() as u64);
+        if self
+            .decider
+            .continues_log(ours.is_some(), prev_log_term.0, ours.unwrap_or_default().0, entries)
+        {
+            return None;
         }
+        Some(match ours {
+            None => AppendRefusal::Gap { prev_log_index, last_index: self.log.last_index() },
+            Some(our_term) => AppendRefusal::Mismatch { prev_log_index, prev_log_term, our_term },
+        })
     }
 
     /// Returns the refusal for the leader, with the index from which to retry.
@@ -130,15 +130,22 @@ impl<M: Machine> Raft<M> {
             index = index.next();
         }
         // Committed entries never change. `message_refusal` has already ignored an append that contradicts one.
-        let Some(first_new) = entries.as_slice().first().filter(|_| index > self.commit_index) else {
+        if index <= self.commit_index {
+            return;
+        }
+
+        // Step 3 (§5.3): if our entry at this index is of another term, drop it and all entries after it. None of them is
+        // committed, because a leader has all committed entries (§5.4).
+        let (first_new, has_tail) = (entries.as_slice().first(), index <= self.log.last_index());
+        let drops_tail = has_tail && self.decider.drops_tail(first_new.is_some());
+        let Some(first_new) = first_new else {
+            if drops_tail {
+                self.truncate_without_conflict(index, out);
+            }
             return;
         };
-
-        // Step 3 (§5.3): our entry at this index is of another term, so drop it and all entries after it. None of them is
-        // committed, because a leader has all committed entries (§5.4).
-        let mut kept_without_rule = None;
-        if index <= self.log.last_index() {
-            kept_without_rule = self.tail_without_rule(index, entries.len());
+        let kept_without_rule = (has_tail && !drops_tail).then(|| self.tail_without_rule(index, entries.len()));
+        if has_tail {
             self.truncate(index, first_new.term, out);
         }
 
@@ -171,10 +178,8 @@ impl<M: Machine> Raft<M> {
     fn follow_commit(&mut self, leader_commit: LogIndex, matched: LogIndex, out: &mut Out<M>) -> bool {
         // Step 5: commit only as far as the logs are known to be equal. The leader's index is about its own entries. Beyond
         // `matched`, we may have others at the same indexes.
-        let mut to = leader_commit.min(self.log.last_index());
-        if self.config.rules.commit_bounded_by_match {
-            to = to.min(matched);
-        }
+        let last = self.log.last_index();
+        let to = LogIndex(self.decider.follower_commit(leader_commit.0, matched.0, last.0)).min(last);
         // A late message or a new leader can have a lower index. What is committed stays committed.
         if to <= self.commit_index {
             return false;

@@ -1,5 +1,6 @@
 //! Figure 2, *Rules for Servers*: the rules for leaders. A leader replicates its log (§5.3), and commits entries (§5.4.2).
 
+use crate::decisions::Decides;
 use crate::raft::leader::Leader;
 use crate::raft::log::copied;
 use crate::raft::{Out, Raft, RoleState};
@@ -121,7 +122,11 @@ impl<M: Machine> Raft<M> {
             let mut must_send = heartbeat_due;
             loop {
                 let lacking = self.log.tail(progress.next_index);
-                let (count, bytes) = peer.next_batch::<M>(progress.inflight_bytes, lacking);
+                let wanted = self
+                    .decider
+                    .entries_to_send(lacking.len() as u64)
+                    .min(lacking.len() as u64);
+                let (count, bytes) = peer.next_batch::<M>(progress.inflight_bytes, &lacking[..wanted as usize]);
                 if count == 0 && !must_send {
                     break;
                 }
@@ -176,7 +181,7 @@ impl<M: Machine> Raft<M> {
         // §5.1: a reply of an older term is about a log that may have been overwritten since.
         let ours = self.hard_state.term;
         let reason = match &mut self.role {
-            _ if term < ours => IgnoreReason::StaleTerm { theirs: term, ours },
+            _ if !self.decider.counts_reply(term.0, ours.0) => IgnoreReason::StaleTerm { theirs: term, ours },
             RoleState::Leader(leader) => {
                 let follower = leader.position(from)?;
                 // Extension: reads and check-quorum need to know who still follows.
@@ -195,23 +200,24 @@ impl<M: Machine> Raft<M> {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
-        // `message_refusal` has ignored a reply that confirms more than we have.
-        debug_assert!(match_index <= self.log.last_index());
+        // `message_refusal` has ignored a reply of our term that confirms more than we have.
+        let last = self.log.last_index();
+        let match_index = match_index.min(last);
+        leader.recount_without_rule(&self.config.rules);
         // Figure 2 (§5.3): update matchIndex and nextIndex. One more copy may commit an entry, so `advance_commit` counts again.
-        // Replies overtake each other, and an old one must not lower the index.
         let (progress, peer) = (&mut leader.progress[follower], &mut leader.peers[follower]);
-        let is_news = match_index > progress.match_index;
-        if is_news || !self.config.rules.match_index_never_falls {
-            progress.match_index = match_index;
-            leader.recount = true;
-        }
+        let known = progress.match_index;
+        progress.match_index = LogIndex(self.decider.match_index(known.0, match_index.0, last.0)).min(last);
+        leader.recount |= progress.match_index != known;
         progress.next_index = progress.next_index.max(match_index.next());
         let ends_probing = peer.note_matched(progress, match_index);
 
         let from = progress.id;
-        if is_news {
-            self.reporter
-                .report(out, Event::Matched { follower: from, match_index });
+        if progress.match_index > known {
+            self.reporter.report(
+                out,
+                Event::Matched { follower: from, match_index: progress.match_index },
+            );
         } else if match_index < progress.match_index && !ends_probing && !is_new_round {
             self.ignore(from, IgnoreReason::Outdated, out);
         }
@@ -238,8 +244,12 @@ impl<M: Machine> Raft<M> {
 
         // Figure 2 (§5.3): lower nextIndex and try again. At some entry the logs agree, at the latest at their start. From there on,
         // the follower replaces its entries with ours.
-        let next_index = self.log.retry_at(refused, conflict_term, conflict_index).max(lowest);
-        debug_assert!(LogIndex::ZERO < next_index && next_index <= refused);
+        let hint = self.log.retry_at(refused, conflict_term, conflict_index);
+        let next_index = LogIndex(self.decider.retry_index(refused.0, hint.0)).max(lowest);
+        // A guard for edits: the follower would refuse again, and the two would exchange messages without end.
+        if next_index > refused {
+            return self.ignore(from, IgnoreReason::Outdated, out);
+        }
         progress.next_index = next_index;
         peer.probe(progress);
         self.reporter.report(
@@ -257,7 +267,7 @@ impl<M: Machine> Raft<M> {
         };
         leader.recount = false;
 
-        // Figure 2 (§5.3): find the last entry that a majority (`majority_of`) has on its disks. Our own disk counts like any other.
+        // Figure 2 (§5.3): find the last entry that a majority (`copies_needed`) has on its disks. Our own disk counts like any other.
         let to = leader
             .held_by_majority(own_copy, self.commit_index)
             .min(self.log.last_index());
@@ -268,7 +278,8 @@ impl<M: Machine> Raft<M> {
         // Figure 2 (§5.4.2): the entry must be of our own term. Voters compare last terms, so a candidate with a later term could still
         // win without an older entry, and overwrite it on a majority. Figure 8 shows this.
         let term = self.log.term_at(to).unwrap_or_default();
-        if term != self.hard_state.term && self.config.rules.commit_own_term_only {
+        let oldest = self.log.term_at(self.commit_index.next()).unwrap_or_default();
+        if !self.decider.may_commit(term.0, oldest.0, self.hard_state.term.0) {
             return self.report_hold(to, CommitHold::OlderTerm { term }, out);
         }
 

@@ -2,6 +2,7 @@
 //!
 //! The numbers in the comments are those of the figure's two steps.
 
+use crate::decisions::Decides;
 use crate::raft::{Out, Raft, RoleState};
 use crate::{Event, LogIndex, Machine, Message, NodeId, RequestVote, RequestVoteReply, Term, VoteRefusal};
 
@@ -19,13 +20,17 @@ impl<M: Machine> Raft<M> {
                 .reporter
                 .report(out, Event::VoteRefused { candidate, term: request.term, reason }),
         }
+        // Figure 2, followers: a granted vote restarts the timer, so that the candidate has time to win.
+        if !matches!(self.role, RoleState::Leader(_)) && self.decider.restarts_timer(refusal.is_none()) {
+            self.start_election_timer(out);
+        }
         // The reply leaves when the vote is on the disk.
         let reply = RequestVoteReply { term: self.hard_state.term, granted: refusal.is_none() };
         self.send_once_durable(candidate, Message::RequestVoteReply(reply), LogIndex::ZERO);
     }
 
     /// Returns the reason to refuse the vote, or `None` if the candidate gets it.
-    fn vote_refusal(&self, candidate: NodeId, request: &RequestVote) -> Option<VoteRefusal> {
+    fn vote_refusal(&mut self, candidate: NodeId, request: &RequestVote) -> Option<VoteRefusal> {
         // Step 1 (§5.1): the candidate's term is over. We do not even remember our vote in it.
         if request.term < self.hard_state.term {
             return Some(VoteRefusal::StaleTerm { ours: self.hard_state.term });
@@ -37,23 +42,21 @@ impl<M: Machine> Raft<M> {
         }
 
         // Step 2, first half (§5.2): one vote in each term. Any two majorities share a node, so at most one candidate can win:
-        // Election Safety. A leader has given its vote to itself. The same candidate may ask again, because our reply can be lost.
+        // Election Safety. A leader has given its vote to itself.
+        let vote = self.hard_state.voted_for;
         if matches!(self.role, RoleState::Leader(_)) {
             if self.config.rules.leader_keeps_its_vote {
                 return Some(VoteRefusal::Leading);
             }
-        } else if let Some(voted_for) = self.hard_state.voted_for
-            && voted_for != candidate
-            && self.config.rules.vote_once
-        {
-            return Some(VoteRefusal::AlreadyVoted { voted_for });
+        } else if !self.decider.is_vote_free(vote.is_some(), vote == Some(candidate)) {
+            return Some(VoteRefusal::AlreadyVoted { voted_for: vote.unwrap_or(NodeId::NOBODY) });
         }
 
         self.log_refusal(request.last_log_index, request.last_log_term)
     }
 
     /// Returns the reason why a candidate whose log ends here may lack entries that this node has acknowledged.
-    pub(crate) fn log_refusal(&self, their_last_index: LogIndex, their_last_term: Term) -> Option<VoteRefusal> {
+    pub(crate) fn log_refusal(&mut self, their_last_index: LogIndex, their_last_term: Term) -> Option<VoteRefusal> {
         // Extension: a node that has lost its disk does not know what it has acknowledged.
         if self.must_rejoin_before_voting(their_last_term, their_last_index) {
             return Some(VoteRefusal::Rejoining);
@@ -61,17 +64,14 @@ impl<M: Machine> Raft<M> {
 
         // Step 2, second half (§5.4.1): the candidate's log must be at least as up to date as ours. A committed entry is on a
         // majority, and the winner needs a vote from that majority. So every leader has all committed entries: Leader Completeness.
-        let rules = &self.config.rules;
         let (our_last_index, our_last_term) = self.log_to_compare();
-        let is_behind = if rules.compare_term_before_length {
-            // The later term wins, and only then the longer log. An old leader that was cut off can have many entries, of which
-            // none is committed.
-            (their_last_term, their_last_index) < (our_last_term, our_last_index)
-        } else {
-            their_last_index < our_last_index
-        };
-        let refusal = VoteRefusal::LogBehind { our_last_term, our_last_index, their_last_term, their_last_index };
-        (is_behind && rules.compare_logs_before_voting).then_some(refusal)
+        if self
+            .decider
+            .is_up_to_date(their_last_term.0, their_last_index.0, our_last_term.0, our_last_index.0)
+        {
+            return None;
+        }
+        Some(VoteRefusal::LogBehind { our_last_term, our_last_index, their_last_term, their_last_index })
     }
 
     /// Gives the candidate this node's vote in the current term.
@@ -84,11 +84,5 @@ impl<M: Machine> Raft<M> {
 
         // Extension: a vote ends the node's own pre-vote, and can admit a node that has lost its disk.
         self.after_vote(request, out);
-
-        // Figure 2, followers: a granted vote restarts the timer, so that the candidate has time to win. A refused one does not.
-        // Otherwise a candidate with an old log could keep all better ones from standing.
-        if !matches!(self.role, RoleState::Leader(_)) {
-            self.start_election_timer(out);
-        }
     }
 }

@@ -1,5 +1,6 @@
 //! Figure 2, *Rules for Servers*: the rules for all servers, for followers and for candidates (§5.1, §5.2).
 
+use crate::decisions::Decides;
 use crate::raft::candidate::Candidate;
 use crate::raft::proposals::answer_proposal;
 use crate::raft::quorum::Decision;
@@ -51,6 +52,8 @@ impl<M: Machine> Raft<M> {
         // Extension: a few questions change no term.
         if message.term() > self.hard_state.term && !self.keeps_term_despite(&message) {
             self.adopt_term(message.term(), from, out);
+        } else if message.term() <= self.hard_state.term && !self.edits().is_empty() {
+            self.heed_known_term(message.term(), from, out);
         }
 
         match message {
@@ -76,10 +79,14 @@ impl<M: Machine> Raft<M> {
     #[cold]
     pub(crate) fn adopt_term(&mut self, term: Term, from: NodeId, out: &mut Out<M>) {
         debug_assert!(term > self.hard_state.term || term == TERM_MAX);
-        // Figure 2 (§5.1): enter the term as a follower that has not voted. The votes of a candidate or leader were for the old term,
-        // and give it no right in the new one.
-        self.enter_term(term, None);
-        if !self.config.rules.newer_term_steps_down && self.keeps_role_without_rule() {
+        // Figure 2 (§5.1): enter the term as a follower that has not voted.
+        let (theirs, ours) = (term.0, self.hard_state.term.0);
+        let vote = self
+            .hard_state
+            .voted_for
+            .filter(|_| !self.decider.forgets_vote(theirs, ours));
+        self.enter_term(term, vote);
+        if !self.decider.steps_down(theirs, ours) && self.keeps_role_without_rule() {
             return;
         }
         let was_leader = matches!(self.role, RoleState::Leader(_));
@@ -195,10 +202,12 @@ impl<M: Machine> Raft<M> {
         // Extension: a vote that comes too late shows how much time the next election needs.
         self.measure_vote(reply.term, out);
 
-        // §5.1: a vote counts only in its own term. In our term, the voter may have chosen another candidate.
+        // §5.1: a vote counts only in its own term.
         let ours = self.hard_state.term;
         let reason = match &self.role {
-            _ if reply.term < ours => IgnoreReason::StaleTerm { theirs: reply.term, ours },
+            _ if !self.decider.counts_vote(reply.term.0, ours.0) => {
+                IgnoreReason::StaleTerm { theirs: reply.term, ours }
+            }
             // The network can repeat a message, and a voter must not count twice.
             RoleState::Candidate(candidate) if candidate.has_answer_of(voter, reply.granted) => IgnoreReason::Outdated,
             RoleState::Candidate(_) => return self.count_vote(voter, reply.granted, out),
@@ -217,7 +226,7 @@ impl<M: Machine> Raft<M> {
         if let RoleState::Candidate(candidate) = &mut self.role {
             candidate.record(voter, granted);
         }
-        // `majority_of` says how many votes are needed.
+        // `votes_needed` says how many votes are needed.
         let tally = self.tally_votes(self.votes());
         let (term, votes, needed) = (self.hard_state.term, tally.count, tally.needed);
         self.reporter
@@ -226,17 +235,6 @@ impl<M: Machine> Raft<M> {
         // Figure 2 (§5.2): the votes of a majority make a leader. It does not wait for the others, because they may be down.
         if tally.is_enough() {
             self.become_leader(out);
-        }
-    }
-
-    /// Returns how many of so many voters decide an election or a commit.
-    pub(crate) fn majority_of(&self, voters: usize) -> usize {
-        // §5.2: more than half of all voters, whether they run or not. So any two majorities share a node, and that node
-        // carries one decision into the next.
-        if self.config.rules.full_majority {
-            voters / 2 + 1
-        } else {
-            (voters / 2).max(1)
         }
     }
 }

@@ -12,14 +12,16 @@ use std::collections::VecDeque;
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
 
+use crate::decider::Decider;
+use crate::decisions::Decides;
 use crate::raft::leader::{Leader, Peer};
 use crate::raft::log::Log;
 use crate::raft::members::Members;
 use crate::raft::writes::{DiskState, Withheld, includes_reply};
 use crate::raft::{Out, Raft, RoleState};
 use crate::{
-    Config, Event, FollowReason, HardState, Instant, LogIndex, Machine, Message, NodeId, Options, Progress, Recovered,
-    Term,
+    Config, Edits, Event, FollowReason, HardState, Instant, Line, LogIndex, Machine, Message, NodeId, Options,
+    Progress, Recovered, Term,
 };
 
 impl<M: Machine> Raft<M> {
@@ -65,6 +67,7 @@ impl<M: Machine> Raft<M> {
             leader_transfer: Default::default(),
             rejoining: None,
             revision: Default::default(),
+            decider: Decider::new(config.rules, Edits::default()),
             options,
             config,
         };
@@ -77,7 +80,7 @@ impl<M: Machine> Raft<M> {
     /// Enters a higher term with this vote.
     pub(crate) fn enter_term(&mut self, term: Term, voted_for: Option<NodeId>) {
         self.drop_withheld();
-        // Figure 2: a vote belongs to one term, so only a new term frees it. Each term has its own leader, too.
+        // Figure 2: each term has its own vote, and its own leader.
         self.hard_state = HardState { term, voted_for };
         self.leader = None;
     }
@@ -113,14 +116,23 @@ impl<M: Machine> Raft<M> {
         if !self.released.is_empty() {
             out.messages.append(&mut self.released);
         }
-        // Every message names the term, so every withheld message waits for the term and the vote (figure 2).
-        if self.withheld.is_empty() || !self.hard_state_counts() {
+        if self.withheld.is_empty() {
             return;
         }
-        // An acknowledgement also waits for its entries, because the leader counts it as a copy on a disk (§5.3).
-        let durable = self.counted_index();
-        for ready in self.withheld.extract_if(.., |waiting| waiting.rests_on <= durable) {
+        // Every message names the term, so every withheld message waits for the term and the vote (figure 2). An acknowledgement
+        // also waits for its entries, because the leader counts it as a copy on a disk (§5.3).
+        let (has_hard_state, durable) = (self.hard_state_counts(), self.counted_index());
+        let is_flushed = |waiting: &Withheld<_>| has_hard_state && waiting.rests_on <= durable;
+        let may_leave = |waiting: &mut Withheld<_>| match waiting.is_request() {
+            true => is_flushed(waiting),
+            false => self.decider.may_reply(is_flushed(waiting)),
+        };
+        for ready in self.withheld.extract_if(.., may_leave) {
             out.messages.push((ready.to, ready.message));
+        }
+        // A guard for edits: a flushed reply that may not leave now never will.
+        if self.decider.is_changed(Line::MayReply) {
+            self.withheld.retain(|waiting| !is_flushed(waiting));
         }
     }
 

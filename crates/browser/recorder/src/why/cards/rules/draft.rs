@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::fmt::Display;
 
-use raft_core::{LogIndex, NodeId, Rule, Source, Term};
+use raft_core::{Line, LogIndex, NodeId, Rule, Source, Term};
 use story::cards::{Check, Code, CodeValue, LogCell, RuleUse};
 use story::quorum::{Tally, Threshold};
 
@@ -155,15 +155,13 @@ impl Draft {
         self
     }
 
-    /// Adds the lines that say how many of so many voters decide.
-    pub(super) fn majority_code(self, core: &Core, voters: usize) -> Draft {
-        self.code(
-            "majority",
-            &[
-                ("self.config.rules.full_majority", &core.config().rules.full_majority),
-                ("voters", &voters),
-            ],
-        )
+    /// Adds a line of Raft with the values of its arguments, unless the core decides it otherwise.
+    pub(super) fn line(self, core: &Core, line: Line, values: &[(&str, &dyn Display)]) -> Draft {
+        if core.follows(line) {
+            self.code(line.name(), values)
+        } else {
+            self
+        }
     }
 
     pub(super) fn switch(mut self, rule: Rule) -> Draft {

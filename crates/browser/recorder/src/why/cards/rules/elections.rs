@@ -1,6 +1,8 @@
 //! The rules of terms, timers, pre-votes and votes.
 
-use raft_core::{Duration, LogIndex, Message, NodeId, Role, Rule, Source, Term, VoteRefusal};
+use std::fmt::Display;
+
+use raft_core::{Duration, Line, LogIndex, Message, NodeId, Role, Rule, Source, Term, VoteRefusal};
 use story::cards::RuleUse;
 
 use super::draft::{Draft, against, compared, optional, term_at, term_name};
@@ -181,6 +183,14 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
                         ("candidate", &candidate.0),
                     ],
                 )
+                .line(
+                    &step.before,
+                    Line::IsVoteFree,
+                    &[
+                        ("has_voted", &given.is_some()),
+                        ("voted_for_them", &(given == Some(*candidate))),
+                    ],
+                )
                 .switch(Rule::VoteOnce),
             Some(VoteRefusal::Leading) => draft
                 .code("vote-leading", &[("self.role", &format!("{:?}", view.role))])
@@ -226,23 +236,18 @@ fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Ter
         .explained_by_entry(last)
         .about([(candidate, theirs.1), (view.id, ours.1)])
         .switch(Rule::CompareLogsBeforeVoting);
-    if step.before.config().rules.compare_term_before_length {
-        draft.code(
-            "vote-log",
-            &[
-                ("is_behind", &(theirs < ours)),
-                ("their_last_term", &theirs.0.0),
-                ("their_last_index", &theirs.1),
-                ("our_last_term", &ours.0.0),
-                ("our_last_index", &ours.1),
-            ],
-        )
-    } else {
-        draft.code(
-            "vote-length",
-            &[("their_last_index", &theirs.1), ("our_last_index", &ours.1)],
-        )
+    let at_caller: [(&str, &dyn Display); 4] = [
+        ("their_last_term", &theirs.0.0),
+        ("their_last_index", &theirs.1),
+        ("our_last_term", &ours.0.0),
+        ("our_last_index", &ours.1),
+    ];
+    if !step.before.follows(Line::IsUpToDate) {
+        return draft.code("vote-log", &at_caller);
     }
+    let names = Line::IsUpToDate.arguments().iter().map(|(name, _)| *name);
+    let values = Vec::from_iter(names.zip(at_caller.map(|(_, value)| value)));
+    draft.line(&step.before, Line::IsUpToDate, &values)
 }
 
 pub(super) fn count(step: &Transition) -> RuleUse {
@@ -263,7 +268,11 @@ pub(super) fn count(step: &Transition) -> RuleUse {
         )
         .explained_by(Topic::Leads)
         .code("vote-count", &[("tally.is_enough()", &wins)])
-        .majority_code(&step.before, step.before.view().configuration.voters().count())
+        .line(
+            &step.before,
+            Line::VotesNeeded,
+            &[("voters", &step.before.view().configuration.voters().count())],
+        )
         .switch(Rule::FullMajority)
         .done()
 }

@@ -1,7 +1,7 @@
 //! The rules of starts, clients, snapshots and members, and those that keep a leader in place or move it.
 
 use ftqueue::Sequence;
-use raft_core::{Duration, LogIndex, NodeId, ReadRound, Refusal, Rule, Rules, Source, Term};
+use raft_core::{Duration, Line, LogIndex, NodeId, ReadRound, Refusal, Rule, Rules, Source, Term};
 use story::cards::RuleUse;
 
 use super::draft::{Draft, compared, optional, term_at};
@@ -51,7 +51,7 @@ pub(in crate::why::cards) fn majority(core: &Core, voters: usize) -> RuleUse {
         rule,
         Source::Elections,
     )
-    .majority_code(core, voters)
+    .line(core, Line::VotesNeeded, &[("voters", &voters)])
     .switch(Rule::FullMajority)
     .done()
 }
@@ -71,7 +71,11 @@ pub(in crate::why::cards) fn incomplete_log(core: &Core) -> RuleUse {
 fn completeness(core: &Core, outcome: String) -> RuleUse {
     let rule = "A commit needs a majority, and so does the election of any later term. These two share a node. It has the entry, and refuses a candidate with an older log.";
     Draft::new(core, outcome, rule, Source::Safety)
-        .majority_code(core, core.view().configuration.voters().count())
+        .line(
+            core,
+            Line::VotesNeeded,
+            &[("voters", &core.view().configuration.voters().count())],
+        )
         .switch(Rule::CompareLogsBeforeVoting)
         .done()
 }

@@ -1,6 +1,6 @@
 //! The rules by which entries are stored, confirmed, committed and applied.
 
-use raft_core::{Event, LogIndex, Message, NodeId, Role, Rule, Source, Term};
+use raft_core::{Event, Line, LogIndex, Message, NodeId, Role, Rule, Source, Term};
 use story::cards::RuleUse;
 use story::quorum::Threshold;
 
@@ -60,6 +60,11 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
                     "stale-leader",
                     &[("ours", &view.term.0), ("append.term", &append.term.0)],
                 )
+                .line(
+                    &step.before,
+                    Line::ObeysLeader,
+                    &[("their_term", &append.term.0), ("our_term", &view.term.0)],
+                )
                 .switch(Rule::RefuseStaleAppend)
                 .done(),
         );
@@ -112,7 +117,12 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
                 ("prev_log_term", &append.prev_log_term.0),
             ],
         );
-    Some(draft.switch(Rule::CheckPreviousEntry).done())
+    Some(
+        draft
+            .line(&step.before, Line::ContinuesLog, &[])
+            .switch(Rule::CheckPreviousEntry)
+            .done(),
+    )
 }
 
 pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Option<RuleUse> {
@@ -179,11 +189,12 @@ pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex)
     .about([(follower, index)])
     .code(
         "confirmation",
-        &[
-            ("is_news", &true),
-            ("match_index", &index),
-            ("progress.match_index", &known),
-        ],
+        &[("match_index", &index), ("progress.match_index", &known)],
+    )
+    .line(
+        &step.before,
+        Line::MatchIndex,
+        &[("known", &known), ("confirmed", &index)],
     );
     Some(draft.done())
 }
@@ -316,15 +327,10 @@ fn commit_checks(core: &Core, outcome: String, (index, term): (LogIndex, Term), 
 }
 
 fn own_term_code(draft: Draft, core: &Core, term: Term) -> Draft {
-    let is_on = core.config().rules.commit_own_term_only;
-    draft.code(
-        "commit-term",
-        &[
-            ("term", &term.0),
-            ("self.hard_state.term", &core.view().term.0),
-            ("self.config.rules.commit_own_term_only", &is_on),
-        ],
-    )
+    let ours = core.view().term.0;
+    draft
+        .code("commit-term", &[("term", &term.0), ("self.hard_state.term", &ours)])
+        .line(core, Line::MayCommit, &[("entry_term", &term.0), ("our_term", &ours)])
 }
 
 pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleUse> {
@@ -358,6 +364,11 @@ pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleU
             ("self.log.last_index()", &step.after.view().last_index()),
             ("matched", &matched),
         ],
+    )
+    .line(
+        &step.before,
+        Line::FollowerCommit,
+        &[("leader_commit", &append.leader_commit), ("last_new_index", &matched)],
     );
     Some(draft.switch(Rule::CommitBoundedByMatch).done())
 }

@@ -23,9 +23,15 @@ pub(super) fn topic_of(
     let entry = |node: NodeId, expression: &str| Some(Topic::Entry(node, index(expression)?));
     match (name, expression) {
         ("install", _) => entry(id, "index"),
-        ("commit-term", "term") | (_, "self.commit_index" | "applied" | "count") => Some(Topic::CommitIndex(id)),
-        (_, "self.hard_state.term" | "ours" | "term") => Some(Topic::Term(id)),
-        (_, "request.term" | "append.term" | "message.term()") => Some(Topic::Term(sender)),
+        ("is_up_to_date", "their_term" | "their_index") => entry(sender, "their_index"),
+        ("is_up_to_date", _) => entry(id, "our_index"),
+        ("is_vote_free", _) => Some(Topic::Vote(id)),
+        ("match_index", _) => entry(sender, expression),
+        ("commit-term", "term") | (_, "entry_term") | (_, "self.commit_index" | "applied" | "count") => {
+            Some(Topic::CommitIndex(id))
+        }
+        (_, "self.hard_state.term" | "ours" | "our_term" | "term") => Some(Topic::Term(id)),
+        (_, "request.term" | "append.term" | "message.term()" | "their_term") => Some(Topic::Term(sender)),
         (_, "self.hard_state.voted_for" | "self.config.id") => Some(Topic::Vote(id)),
         (_, "self.timer.timeout" | "self.delays.tenths") => Some(Topic::Timer(id)),
         (_, "self.role" | "silence" | "refusal" | "attempt.to" | "tally.is_enough()") => Some(Topic::Role(id)),
@@ -40,13 +46,20 @@ pub(super) fn topic_of(
         (_, "self.log.last_term()") => entry(id, "self.log.last_index()"),
         (_, "self.log.term_at(prev_log_index)") => entry(id, "prev_log_index"),
         (_, "our_last_term") => entry(id, "our_last_index"),
-        (_, "index" | "own_copy" | "matched" | "our_last_index" | "self.log.last_index()" | "self.log.base()") => {
-            entry(id, expression)
-        }
-        (_, "their_last_term" | "their_last_index" | "is_behind") => entry(sender, "their_last_index"),
+        (
+            _,
+            "index"
+            | "own_copy"
+            | "matched"
+            | "last_new_index"
+            | "our_last_index"
+            | "self.log.last_index()"
+            | "self.log.base()",
+        ) => entry(id, expression),
+        (_, "their_last_term" | "their_last_index") => entry(sender, "their_last_index"),
         (_, "prev_log_index" | "prev_log_term") => entry(sender, "prev_log_index"),
         (_, "first_new.term") => entry(sender, "index"),
-        (_, "match_index" | "is_news") => entry(sender, "match_index"),
+        (_, "match_index") => entry(sender, "match_index"),
         (_, "progress.match_index") => entry(sender, expression),
         _ => None,
     }
@@ -54,7 +67,7 @@ pub(super) fn topic_of(
 
 /// Reports whether an expression reads the state that the node had before the step. Any other is a value of the message, or a result.
 pub(super) fn is_found(expression: &str) -> bool {
-    ["self.", "our", "progress."]
+    ["self.", "our", "progress.", "known"]
         .iter()
         .any(|start| expression.starts_with(start))
 }
