@@ -33,7 +33,7 @@ pub const IDENTITY: Identity = Identity {
 pub type Target = (&'static str, fn(&[u8]));
 
 /// All fuzz targets. Each has a program in `targets/` and a corpus file in `corpus/`, both with its name.
-pub const TARGETS: [Target; 15] = [
+pub const TARGETS: [Target; 16] = [
     ("frame", frame),
     ("kept", kept),
     ("episode", episode),
@@ -46,6 +46,7 @@ pub const TARGETS: [Target; 15] = [
     ("lesson", lesson),
     ("logs", logs),
     ("question", question),
+    ("edit", edit),
     ("foreign", foreign_file),
     ("patterns", patterns),
     ("maelstrom", maelstrom),
@@ -311,4 +312,19 @@ pub fn maelstrom(bytes: &[u8]) {
     let run = reader.finish().expect("five nodes are within the limits");
     observed::judge(&run);
     observed::wrong_step(&run);
+}
+
+/// Reads edits of Raft's lines. Accepted ones must be written again as the same, and a refusal must point into the text.
+pub fn edit(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    match edits::parse(&text) {
+        Ok(edits) => {
+            for edit in edits.all() {
+                edit.decide(&[0, 1, u64::MAX, 3]);
+                let again = edits::parse(&trace::edits::text(edit)).map(|again| again.all().to_vec());
+                assert_eq!(again, Ok(vec![edit.clone()]));
+            }
+        }
+        Err(error) => assert!(!error.why.is_empty() && error.pointed_at(&text).ends_with('^')),
+    }
 }

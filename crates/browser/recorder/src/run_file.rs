@@ -508,7 +508,7 @@ impl Seen {
             }
             RunFilePart::Scenario(bytes) => {
                 self.is_scenario = true;
-                let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
+                let scenario = sim::file::read_unedited(&bytes).map_err(RunFileError::Scenario)?;
                 let earlier = [self.unanswered.is_some(), self.journals.is_some(), self.has_names];
                 if self.parts > 1 + earlier.into_iter().filter(|is_there| *is_there).count()
                     || scenario.settings.nodes != head.members

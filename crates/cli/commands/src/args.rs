@@ -42,6 +42,7 @@ const FLUSH_MS_MAX: u64 = file::FLUSH_US_MAX / 1000;
 ///   ftq replay failure.ftq --until violation
 ///                                 prints what led to the violation
 ///   ftq explore                   tries every order of events
+///   ftq edit 'copies_needed = 1'  changes a line of Raft, and judges that
 ///
 /// For your own Raft:
 ///   ftq check n1.log n2.log       tells who led when, and judges the logs
@@ -127,6 +128,12 @@ pub(crate) enum Command {
     /// The answer is "complete", "stopped" at a limit, or a shortest run to a violation. That run is saved for
     /// `ftq replay` and `ftq open`.
     Explore(explore::Explore),
+    /// Changes a line of Raft, and finds out whether that is unsafe or stuck
+    ///
+    /// Raft rests on twenty small decisions. Without an edit, the command lists them. With one, it searches for harm
+    /// and for a stall among three to five nodes, with crashes and a bad network. That takes less than a minute, and
+    /// gives the same answer on every machine.
+    Edit(crate::edit::EditArgs),
     /// Repeats a saved simulation
     ///
     /// The run is the same as before, to the last bit. Without flags, the command prints its result.

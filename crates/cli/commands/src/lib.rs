@@ -15,6 +15,7 @@ mod cluster_file;
 mod cluster_run;
 mod configure;
 mod controller;
+mod edit;
 #[cfg(feature = "evaluate")]
 mod evaluate;
 mod exit;
@@ -97,6 +98,7 @@ fn run_command(build: &Build) -> ExitCode {
         Command::Merge(args) => merge::merge(&args),
         Command::Ablations(args) => ablations::ablations(&args),
         Command::Explore(args) => explore::explore(&args),
+        Command::Edit(args) => edit::edit(&args),
         #[cfg(feature = "evaluate")]
         Command::Evaluate(args) => evaluate::evaluate(&args, build),
         Command::Bench(args) => bench::bench(&args),

@@ -84,6 +84,7 @@ pub(crate) fn to_json(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f
         "leader_time": outcome.leader_time,
         "commit_ms": outcome.commit_time.map(Duration::as_millis_f64),
         "ablated": scenario.last_rules().ablated().iter().map(|rule| rule.name()).collect::<Vec<_>>(),
+        "edits": Vec::from_iter(scenario.settings.edits.all().iter().map(trace::edits::text)),
         "virtual_seconds": virtual_seconds,
         "wall_seconds": wall_seconds,
         "speedup": virtual_seconds / wall_seconds,
@@ -137,6 +138,7 @@ pub(crate) fn to_text(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f
     for rule in &ablated {
         text.push_str(&format!(", without the rule `{}`", rule.name()));
     }
+    text.extend(trace::edits::label(&scenario.settings.edits).map(|label| format!(", {label}")));
     text.push_str(&format!(
         "\n{virtual_seconds:.1} s of virtual time in {wall_seconds:.3} s, {:.0} times as fast as real time; {}, {:.0} a second\n",
         virtual_seconds / wall_seconds,

@@ -2,7 +2,7 @@
 
 use raft_core::NodeId;
 
-use crate::guarantees::{Summary, check_state};
+use crate::guarantees::{Summary, broken_without_harm, check_state, is_harmed};
 use crate::milestones::Milestone;
 use crate::tables::Effect;
 
@@ -19,6 +19,10 @@ pub enum Goal {
     Leads(NodeId),
     /// A follower drops entries.
     DroppedEntries,
+    /// Two nodes have led the same term, or different entries are committed at one index.
+    Harm,
+    /// There is harm, or another guarantee of the paper's figure 3 is broken.
+    BrokenFigure3,
 }
 
 impl Goal {
@@ -27,7 +31,7 @@ impl Goal {
         match self {
             Goal::Violation => effect.violation.is_some(),
             Goal::DroppedEntries => effect.milestones.contains(&Milestone::Overwrite),
-            Goal::TwoLeaders | Goal::TwoLeadersInATerm | Goal::Leads(_) => false,
+            Goal::TwoLeaders | Goal::TwoLeadersInATerm | Goal::Leads(_) | Goal::Harm | Goal::BrokenFigure3 => false,
         }
     }
 
@@ -41,6 +45,8 @@ impl Goal {
             }
             Goal::Leads(id) => leaders.any(|leader| leader.id() == id),
             Goal::DroppedEntries => false,
+            Goal::Harm => is_harmed(nodes),
+            Goal::BrokenFigure3 => is_harmed(nodes) || broken_without_harm(nodes).is_some(),
         }
     }
 }

@@ -376,3 +376,42 @@ fn check_copies(nodes: &[&Summary], voters: Voters, index: LogIndex, term: Term)
         format!("the committed entry {index} is not on the disks of a majority")
     })
 }
+
+/// Reports whether two nodes have led one term, or different entries are committed at one index.
+pub(crate) fn is_harmed(nodes: &[&Summary]) -> bool {
+    let commits_otherwise = |one: &Summary, other: &Summary| {
+        let mut shared = (1..=one.commit_index.min(other.commit_index).0).map(LogIndex);
+        shared.any(|index| {
+            one.log
+                .entry(index)
+                .zip(other.log.entry(index))
+                .is_some_and(|(a, b)| a != b)
+        })
+    };
+    let contradicts = |node: &Summary, commit: &Commit| {
+        node.commit_index >= commit.index
+            && node
+                .log
+                .entry(commit.index)
+                .is_some_and(|(term, _)| term != commit.term)
+    };
+    let mut commits = nodes.iter().flat_map(|node| &node.past.commits);
+    any_pair(nodes, |one, other| {
+        one.shared_term(other).is_some() || commits_otherwise(one, other)
+    }) || commits.any(|commit| nodes.iter().any(|node| contradicts(node, commit)))
+}
+
+/// Returns a guarantee of the paper's figure 3 that a state breaks without harm: Log Matching or Leader Completeness.
+pub(crate) fn broken_without_harm(nodes: &[&Summary]) -> Option<Guarantee> {
+    let lacks =
+        |node: &Summary, commit: &Commit| node.leads > Some(commit.in_term) && !node.log.has(commit.index, commit.term);
+    let mut commits = nodes.iter().flat_map(|node| &node.past.commits);
+    if commits.any(|commit| nodes.iter().any(|node| lacks(node, commit))) {
+        return Some(Guarantee::LeaderCompleteness);
+    }
+    any_pair(nodes, |one, other| !one.log.matches(&other.log)).then_some(Guarantee::LogMatching)
+}
+
+fn any_pair(nodes: &[&Summary], is: impl Fn(&Summary, &Summary) -> bool) -> bool {
+    (0..nodes.len()).any(|at| nodes[..at].iter().any(|other| is(other, nodes[at])))
+}

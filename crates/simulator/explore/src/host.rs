@@ -7,8 +7,8 @@ use node::Node;
 use node::put_back::Promise;
 use node::{Replica, identity};
 use raft_core::{
-    Change, Config, EmptyDisk, Event, HardState, Input, Instant, LeadershipEvent, Message, NodeId, Options, Outbox,
-    Outcome, Persist, Raft, Recovered, Revision, Role, Ticket, View,
+    Change, Config, Edits, EmptyDisk, Event, HardState, Input, Instant, LeadershipEvent, Message, NodeId, Options,
+    Outbox, Outcome, Persist, Raft, Recovered, Revision, Role, Ticket, View,
 };
 use serde::{Deserialize, Serialize};
 use sim::SLOW_TIMING;
@@ -40,7 +40,7 @@ impl OldDisk {
 }
 
 /// What all hosts of a search have in common.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Surroundings {
     /// The most unfinished writes.
     pub(crate) writes: u8,
@@ -49,6 +49,7 @@ pub(crate) struct Surroundings {
     pub(crate) old_disk: Option<OldDisk>,
     pub(crate) has_direct_checks: bool,
     pub(crate) revision: Revision,
+    pub(crate) edits: Edits,
 }
 
 /// A node with its disk.
@@ -82,6 +83,8 @@ pub(crate) struct Done {
     pub(crate) began_to_ask: bool,
     /// Whether the node has accepted a request.
     pub(crate) has_accepted: bool,
+    /// Whether the node has refused to start.
+    pub(crate) stays_down: bool,
     pub(crate) milestones: Vec<Milestone>,
     pub(crate) violation: Option<Violation>,
     /// The first failure of a direct check. It counts only if the step has no other.
@@ -137,8 +140,16 @@ impl Host {
 
     pub(crate) fn decode(bytes: &[u8], surroundings: &Surroundings) -> Host {
         let mut host: Host = postcard::from_bytes(bytes).expect("these bytes are from `encode`");
-        host.raft.set_revision(surroundings.revision);
+        host.follow(surroundings);
         host
+    }
+
+    /// Gives the core what its bytes do not contain.
+    fn follow(&mut self, surroundings: &Surroundings) {
+        self.raft.set_revision(surroundings.revision);
+        if !surroundings.edits.is_empty() {
+            self.raft.set_edits(surroundings.edits.clone());
+        }
     }
 
     pub(crate) fn encode(&self) -> Box<[u8]> {
@@ -378,6 +389,7 @@ impl Host {
         match Raft::boot_with(config, options, self.disk.clone(), machine, now, &mut out) {
             Ok(raft) => self.raft = raft,
             Err(error) => {
+                done.stays_down = true;
                 let (guarantee, detail) = (Guarantee::RecoveredWhole, format!("a node refuses to start: {error}"));
                 return done.note(Err(Violation { guarantee, detail }));
             }
@@ -389,7 +401,7 @@ impl Host {
             }
         }
         self.raft.flush(&mut out);
-        self.raft.set_revision(surroundings.revision);
+        self.follow(surroundings);
         self.rejoins += u8::from(self.view().is_rejoining);
         out.messages.clear();
         self.carry_out(out, done);

@@ -13,7 +13,7 @@
 //! | `guarantees`, `direct`, `goal` | what must hold in each step and state; what a search looks for |
 //! | `tables`, `symmetry` | numbers for nodes and messages, the results of steps, and the same nodes under other ids |
 //! | `space` | the states that follow a state |
-//! | `search`, `batch` | the search, and the work of its threads |
+//! | `search`, `harm`, `batch` | the search, that for harm, and the work of its threads |
 //! | `fingerprint`, `visited` | recognizes the states that the search has seen |
 //! | `path` | turns steps into the moves of a scenario |
 //!
@@ -27,6 +27,7 @@ mod fingerprint;
 mod folder;
 mod goal;
 mod guarantees;
+mod harm;
 mod host;
 mod milestones;
 mod path;
@@ -43,6 +44,7 @@ pub use cases::{CASES, Case};
 pub use folder::StateFile;
 pub use goal::Goal;
 pub use guarantees::Violation;
+pub use harm::{HarmSearch, find_harm};
 pub use host::OldDisk;
 pub use milestones::Milestone;
 pub use path::{Sketch, Walk, walk};

@@ -37,7 +37,7 @@ pub(crate) struct Choice {
 /// A run from the first state of a space.
 pub(crate) struct Path<'a> {
     space: &'a mut Space,
-    taken: Vec<Choice>,
+    pub(crate) taken: Vec<Choice>,
 }
 
 impl Path<'_> {
@@ -46,9 +46,9 @@ impl Path<'_> {
         Path { space, taken }
     }
 
-    fn state(&self) -> Vec<u32> {
+    pub(crate) fn state(&self) -> Vec<u32> {
         let last = self.taken.last();
-        last.map_or_else(|| self.space.first(), |choice| choice.state.clone())
+        last.map_or_else(|| self.space.first.clone(), |choice| choice.state.clone())
     }
 
     pub(crate) fn next_steps(&mut self) -> Vec<Choice> {
@@ -127,7 +127,7 @@ impl Path<'_> {
 
     /// Returns a sentence for each step.
     pub(crate) fn sentences(&self) -> Vec<String> {
-        let mut state = self.space.first();
+        let mut state = self.space.first.clone();
         let mut sentences = Vec::new();
         for Choice {
             node,

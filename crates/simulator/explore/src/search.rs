@@ -106,7 +106,7 @@ pub enum Reach {
 }
 
 /// Why a search ends before it has visited all states.
-enum Halt {
+pub(crate) enum Halt {
     OutOfMemory,
     Stopped,
     /// The state at this position of the present depth has a step to the goal.
@@ -119,14 +119,14 @@ impl From<Full> for Halt {
     }
 }
 
-struct Search<'a> {
-    space: Space,
+pub(crate) struct Search<'a> {
+    pub(crate) space: Space,
     visited: Visited,
     /// For each depth from 1 on, the trail of each state.
     trails: Vec<Vec<Trail>>,
     bytes_max: usize,
     goes_on: &'a mut dyn FnMut(&Progress) -> bool,
-    progress: Progress,
+    pub(crate) progress: Progress,
     milestones: BTreeMap<Milestone, u32>,
 }
 
@@ -173,7 +173,7 @@ pub fn reach(
         scenario: start.has_run.then(|| Box::new(path.scenario(start))),
     };
     let mut search = Search::new(space, bytes_max, &mut goes_on);
-    let reach = if search.space.is_goal(&search.space.first()) {
+    let reach = if search.space.is_goal(&search.space.first) {
         by(Path::new(&mut search.space))
     } else {
         match search.visit_all() {
@@ -186,7 +186,7 @@ pub fn reach(
 }
 
 impl<'a> Search<'a> {
-    fn new(space: Space, bytes_max: usize, goes_on: &'a mut dyn FnMut(&Progress) -> bool) -> Search<'a> {
+    pub(crate) fn new(space: Space, bytes_max: usize, goes_on: &'a mut dyn FnMut(&Progress) -> bool) -> Search<'a> {
         Search {
             space,
             visited: Visited::new(),
@@ -198,8 +198,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    fn visit_all(&mut self) -> Result<(), Halt> {
-        let (width, mut states) = (self.space.width(), self.space.first());
+    pub(crate) fn visit_all(&mut self) -> Result<(), Halt> {
+        let (width, mut states) = (self.space.width(), self.space.first.clone());
         let mut first = Candidates::default();
         first.push(self.space.fingerprint(&states));
         self.visited.insert(&[&first], usize::MAX)?;
@@ -291,7 +291,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the run to a state of the present depth, and on to the goal after it.
-    fn path_through(&mut self, mut state: u32) -> Path<'_> {
+    pub(crate) fn path_through(&mut self, mut state: u32) -> Path<'_> {
         let mut marks = Vec::new();
         for trail in self.trails.iter().rev() {
             marks.push(trail[state as usize].mark);

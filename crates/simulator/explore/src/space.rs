@@ -5,12 +5,13 @@
 
 use node::protocol::WORKERS_MAX;
 use raft_core::NodeId;
+use sim::check::Guarantee;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::bounds::{Bounds, Budget, MESSAGES_MAX};
 use crate::fingerprint::{Keys, combine};
 use crate::goal::Goal;
-use crate::guarantees::{Violation, check_state};
+use crate::guarantees::{Violation, broken_without_harm, check_state};
 use crate::start::Start;
 use crate::step::Packet;
 use crate::symmetry::{id_at, position};
@@ -28,17 +29,22 @@ pub(crate) struct Space {
     pub(crate) goal: Goal,
     nodes: usize,
     messages: usize,
-    budget: Budget,
+    /// The state at which a search begins.
+    pub(crate) first: Vec<u32>,
 }
 
 impl Space {
     pub(crate) fn new(start: &Start, bounds: &Bounds, goal: Goal) -> Space {
+        let (tables, messages) = (
+            Tables::new(start, bounds),
+            bounds.messages.clamp(1, MESSAGES_MAX).into(),
+        );
         Space {
-            tables: Tables::new(start, bounds),
+            first: [&tables.first[..], &vec![NONE; messages], &[Budget::of(bounds).0]].concat(),
+            tables,
             goal,
             nodes: start.hosts.len(),
-            messages: bounds.messages.clamp(1, MESSAGES_MAX).into(),
-            budget: Budget::of(bounds),
+            messages,
         }
     }
 
@@ -53,10 +59,6 @@ impl Space {
         const OWN_STEPS: usize = 3;
         let choices = (1..=self.messages).fold(1, |choices, kept| choices * (self.nodes - 1 + kept) / kept);
         choices * (OWN_STEPS * self.nodes + self.messages)
-    }
-
-    pub(crate) fn first(&self) -> Vec<u32> {
-        [&self.tables.first[..], &vec![NONE; self.messages], &[self.budget.0]].concat()
     }
 
     fn running(&self, state: &[u32]) -> impl Iterator<Item = u32> {
@@ -194,6 +196,13 @@ impl Space {
     pub(crate) fn is_goal(&self, state: &[u32]) -> bool {
         let nodes = self.running(state).map(|host| self.tables.summary(host));
         self.goal.is_state(&Vec::from_iter(nodes))
+    }
+
+    /// Returns the guarantee of figure 3 that a state breaks before there is harm.
+    pub(crate) fn broken(&self, state: &[u32]) -> Option<Guarantee> {
+        broken_without_harm(&Vec::from_iter(
+            self.running(state).map(|host| self.tables.summary(host)),
+        ))
     }
 
     /// Checks the guarantees of a state.

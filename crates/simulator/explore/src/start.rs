@@ -1,6 +1,6 @@
 //! Where a search begins: with empty disks, or at an instant of a run. The simulator provides the nodes in both cases.
 
-use raft_core::{EmptyDisk, Features, Instant, NodeId, Rule, Rules};
+use raft_core::{Edits, EmptyDisk, Features, Instant, NodeId, Rule, Rules};
 use sim::{Histories, MOVES_MAX, Move, Scenario, Settings, World, run_up_to};
 
 use crate::folder::StateFile;
@@ -71,6 +71,14 @@ impl Start {
     /// # Errors
     /// The cluster has too many nodes, or spare nodes that cannot join.
     pub fn empty(cluster: Cluster, mistakes: Mistakes) -> Result<Start, String> {
+        Start::edited(cluster, mistakes, &Edits::default())
+    }
+
+    /// Starts with empty disks, and with nodes that follow these edits.
+    ///
+    /// # Errors
+    /// As for [`Start::empty`].
+    pub fn edited(cluster: Cluster, mistakes: Mistakes, edits: &Edits) -> Result<Start, String> {
         let nodes = cluster.nodes.saturating_add(cluster.spares);
         if cluster.nodes == 0 || usize::from(nodes) > node::protocol::WORKERS_MAX {
             return Err("a search has 1 to 15 nodes, founders and spare nodes together".to_owned());
@@ -79,6 +87,9 @@ impl Start {
             return Err("spare nodes need the feature change_members".to_owned());
         }
         let mut scenario = Scenario::for_moves(nodes, cluster.features, mistakes.ablate);
+        if !edits.is_empty() {
+            scenario = scenario.edited(edits);
+        }
         scenario.settings.spares = cluster.spares;
         scenario.settings.compact_after = cluster.snapshot_after.unwrap_or(u64::MAX);
         if cluster.is_unsure {
@@ -238,6 +249,7 @@ impl Start {
             // The simulator, too, has these checks only for nodes with an extension.
             has_direct_checks: self.has_direct_checks && self.settings().features != Features::NONE,
             revision: self.settings().revision,
+            edits: self.settings().edits.clone(),
         }
     }
 

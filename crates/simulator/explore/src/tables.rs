@@ -117,7 +117,7 @@ impl Tables {
             renamings,
             first: Vec::new(),
             bounds: *bounds,
-            surroundings,
+            surroundings: surroundings.clone(),
             has_deadlines: settings.features != Features::NONE || bounds.transfers > 0,
             highest: (
                 Term(term.0 + u64::from(bounds.terms)),
@@ -284,6 +284,10 @@ impl Tables {
             Action::Propose(_) | Action::Transfer(_) | Action::Change(..)
         );
         if view.term > self.highest.0 || view.last_index() > self.highest.1 || (is_request && !done.has_accepted) {
+            return None;
+        }
+        // For an edit, that is no harm. A node that is down is one to which nothing happens.
+        if done.stays_down && !self.surroundings.edits.is_empty() {
             return None;
         }
         let mut images = vec![(after.encode(), after.summary())];

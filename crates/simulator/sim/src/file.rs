@@ -6,10 +6,10 @@ use std::fmt;
 
 use node::bounded_decode::{BoundedDecodeError, take_within};
 use node::protocol::WORKERS_MAX;
-use raft_core::{EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, Revision, TimingError};
+use raft_core::{Edits, EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, Revision, TimingError};
 
 pub use crate::fault::FLUSH_US_MAX;
-use crate::fault::{FaultSpec, Profile};
+use crate::fault::{Class, Fault, FaultSpec, Profile};
 use crate::moves::{MOVES_MAX, Move};
 use crate::scenario::Scenario;
 use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
@@ -17,7 +17,9 @@ use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The latest version of the format. This build writes each run in the oldest version from 7 on that can hold it.
-pub const VERSION: u8 = 11;
+pub const VERSION: u8 = 12;
+/// The last version without edits. A run in the next has some, and its founders do not stand early.
+const VERSION_WITHOUT_EDITS: u8 = 11;
 /// The last version in which founders do not stand before they know that they are new. The next has the same fields.
 const VERSION_WITHOUT_STANDING: u8 = 10;
 /// The last version without [`Histories::NamedWithDisks`].
@@ -61,6 +63,8 @@ pub enum FileError {
     TooMuch,
     /// A setting, a fault or an operation is impossible, for this reason.
     Absurd(&'static str),
+    /// It has edits, and its reader can only show runs of Raft's own lines.
+    Edited,
     /// No leader can be elected with its timers.
     Timing(TimingError),
 }
@@ -83,7 +87,12 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     let checks = (settings.histories, settings.checks_liveness, settings.revision);
     let without_moves = (scenario, extensions, hosts, checks);
     let names_disks = settings.histories == Histories::NamedWithDisks;
-    let (version, body) = if scenario.moves.is_empty() && !names_disks && !settings.founders_stand {
+    let (version, body) = if !settings.edits.is_empty() {
+        (
+            VERSION,
+            postcard::to_allocvec(&(without_moves, &scenario.moves, &settings.edits)),
+        )
+    } else if scenario.moves.is_empty() && !names_disks && !settings.founders_stand {
         (VERSION_WITH_HISTORIES, postcard::to_allocvec(&without_moves))
     } else {
         let has_part = scenario
@@ -91,7 +100,7 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
             .iter()
             .any(|(_, next)| matches!(next, Move::DeliverPart { .. }));
         let version = if settings.founders_stand {
-            VERSION
+            VERSION_WITHOUT_EDITS
         } else if names_disks {
             VERSION_WITHOUT_STANDING
         } else if has_part || scenario.moves.len() > FEW_MOVES {
@@ -153,10 +162,15 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
         VERSION_WITH_MOVES.. => take_within(rest, MEMORY_BYTES_MAX).map_err(refusal)?,
         _ => (Vec::new(), rest),
     };
+    let (edits, rest) = match *version > VERSION_WITHOUT_EDITS {
+        true => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
+        false => (Edits::default(), rest),
+    };
     scenario.moves = moves;
     let settings = &mut scenario.settings;
+    settings.edits = edits;
     (settings.histories, settings.checks_liveness, settings.revision) = checks;
-    settings.founders_stand = *version > VERSION_WITHOUT_STANDING;
+    settings.founders_stand = *version == VERSION_WITHOUT_EDITS;
     (settings.wipes, settings.lost_disk, settings.connections_close) = hosts;
     (settings.features, settings.priorities, settings.spares) = extensions;
     if !rest.is_empty() {
@@ -164,7 +178,34 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
     }
     check(&scenario)?;
     check_moves(&scenario)?;
+    check_edited(&scenario)?;
     Ok(scenario)
+}
+
+/// Reads a scenario like [`read`], for a caller whose words about a run assume Raft's own lines.
+///
+/// # Errors
+/// As for [`read`], or the run is edited.
+pub fn read_unedited(bytes: &[u8]) -> Result<Scenario, FileError> {
+    Some(read(bytes)?)
+        .filter(|scenario| scenario.settings.edits.is_empty())
+        .ok_or(FileError::Edited)
+}
+
+/// Checks that an edited run has only what its checks can judge. Links without any delay would let an edit stop the time.
+fn check_edited(scenario: &Scenario) -> Result<(), FileError> {
+    let settings = &scenario.settings;
+    let is_plain = settings.features == Features::NONE && settings.histories == Histories::One && settings.delay_us > 0;
+    let keeps_data = |fault: &Fault| !matches!(fault.what.profile().class, Class::Data | Class::Admin);
+    let is_basic = |(_, next): &(Instant, Move)| !matches!(next, Move::Wipe(_) | Move::Change(..));
+    if settings.edits.is_empty()
+        || (is_plain && scenario.faults.iter().all(keeps_data) && scenario.moves.iter().all(is_basic))
+    {
+        return Ok(());
+    }
+    Err(FileError::Absurd(
+        "it has edits together with extensions, lost disks or links without delay",
+    ))
 }
 
 fn check_moves(scenario: &Scenario) -> Result<(), FileError> {
@@ -288,6 +329,10 @@ impl fmt::Display for FileError {
                 "it has more operations and faults than a saved run may have: create a shorter one from its seed"
             ),
             FileError::Absurd(why) => write!(f, "it cannot be run, because {why}: create it again from its seed"),
+            FileError::Edited => write!(
+                f,
+                "a line of Raft is edited in it, and only the simulator can repeat that: use `ftq replay FILE --until violation`"
+            ),
             FileError::Timing(error) => write!(f, "no leader could be elected in it. {error}"),
         }
     }
@@ -300,7 +345,6 @@ mod tests {
     use raft_core::{Duration, Timing};
 
     use super::*;
-    use crate::fault::Fault;
     use crate::fault_kind::FaultKinds;
     use crate::settings::ScenarioOptions;
 

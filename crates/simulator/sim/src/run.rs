@@ -365,6 +365,11 @@ async fn phases<'a>(
     if agrees && drain(world, &mut progress).await? {
         return Ok(finish(world, outcome)?);
     }
+    if world.is_edited() {
+        // A majority has committed, so a node that stays behind is neither harm nor a stall.
+        outcome.converged = Some(false);
+        return Ok(judge(world, outcome)?);
+    }
     outcome.convergence_unjudged = world.why_stalled();
     if outcome.convergence_unjudged.is_some() {
         outcome.converged = None;

@@ -4,7 +4,7 @@
 mod draw;
 
 use ftqueue::Operation;
-use raft_core::{Duration, Features, Instant, Rule, Rules};
+use raft_core::{Duration, Edits, Features, Instant, Rule, Rules};
 use serde::{Deserialize, Serialize};
 
 use crate::fault::Fault;
@@ -61,6 +61,14 @@ impl Scenario {
             operations: Vec::new(),
             moves: Vec::new(),
         }
+    }
+
+    /// Returns the same run with these edits.
+    #[must_use]
+    pub fn edited(mut self, edits: &Edits) -> Scenario {
+        self.settings.edits = edits.clone();
+        self.settings.delay_us = self.settings.delay_us.max(1);
+        self
     }
 
     /// Draws the run of a seed. `options` take precedence over what the seed draws.

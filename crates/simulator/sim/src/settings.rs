@@ -4,7 +4,10 @@
 //! All numbers are integers, so that every machine draws the same run.
 
 use node::protocol::WORKERS_MAX;
-use raft_core::{Duration, EmptyDisk, Feature, Features, NodeId, PRIORITY_DEFAULT, Revision, Rule, Rules, Timing};
+use raft_core::{
+    Duration, EDITED_TIMEOUT_MS_MAX, Edits, EmptyDisk, Feature, Features, Line, NodeId, PRIORITY_DEFAULT, Revision,
+    Rule, Rules, Timing,
+};
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 use serde::{Deserialize, Serialize};
@@ -112,6 +115,9 @@ pub struct Settings {
     /// The revision of the core that the nodes behave like.
     #[serde(skip)]
     pub revision: Revision,
+    /// The lines of Raft that are replaced. The checks of such a run let it go on until it does harm or stalls.
+    #[serde(skip)]
+    pub edits: Edits,
 }
 
 /// How founders boot, and what keeps their histories apart.
@@ -244,6 +250,7 @@ impl Settings {
             },
             checks_liveness: !faults.is_empty(),
             revision: Revision::default(),
+            edits: Edits::default(),
         }
     }
 
@@ -254,6 +261,16 @@ impl Settings {
         } else {
             EmptyDisk::Unknown
         }
+    }
+
+    /// Returns the longest election timeout that a node can have without extensions. An edit can make it longer than `timing` says.
+    pub fn longest_timeout(&self) -> Duration {
+        let Some(edit) = self.edits.of(Line::ElectionTimeout) else {
+            return self.timing.election_max;
+        };
+        let [shortest, longest] = [self.timing.election_min, self.timing.election_max].map(|it| it.0 / 1_000);
+        let edited = (shortest..=longest).map(|drawn| edit.decide(&[drawn, shortest, longest]));
+        Duration::from_millis(edited.max().unwrap_or(0).min(EDITED_TIMEOUT_MS_MAX)).max(self.timing.election_max)
     }
 
     /// Returns the number of nodes that found the cluster.

@@ -149,7 +149,13 @@ impl Search<'_> {
     }
 
     fn fewer_nodes(&mut self) {
-        while self.best.scenario.settings.nodes > 1 {
+        // The verdict on an edit is about three nodes or more.
+        let fewest = if self.best.scenario.settings.edits.is_empty() {
+            1
+        } else {
+            3
+        };
+        while self.best.scenario.settings.nodes > fewest {
             let mut smaller = self.best.scenario.clone();
             smaller.settings.nodes -= 1;
             let last = NodeId(smaller.settings.nodes);

@@ -17,6 +17,7 @@ mod alterations;
 mod branch;
 mod clients;
 mod due;
+mod edited;
 mod events;
 mod faults;
 mod histories;
@@ -49,7 +50,9 @@ use trace::{Faults, RunEvent};
 
 use self::events::Event;
 pub use self::in_progress::SentWrite;
-use crate::check::{Call, Checker, ConfigurationKey, Guarantee, History, HistoryChecker, StepChecker, Violation};
+use crate::check::{
+    Call, Checker, ConfigurationKey, Conflicts, Guarantee, History, HistoryChecker, StepChecker, Violation,
+};
 use crate::clients::SimClient;
 use crate::coverage::Coverage;
 use crate::disk::{SimulatedDisk, UnflushedTail};
@@ -164,6 +167,8 @@ pub struct World<'a> {
     faults_by_hand: Faults,
     /// Checks each touched node after every event. `None` in a branch, where the recorder checks the run.
     checker: Option<Checker>,
+    /// Takes the place of `checker` in an edited scenario.
+    conflicts: Option<Box<Conflicts>>,
     /// `None` if the run can have only one history.
     history_watch: Option<Box<histories::HistoryWatch>>,
     /// The members that the clients know.
@@ -239,6 +244,9 @@ impl<'a> World<'a> {
         {
             checker.expect_old_snapshots();
         }
+        if world.is_edited() {
+            (world.checker, world.conflicts) = (None, Some(Box::default()));
+        }
         world.reported = watched.then(Vec::new);
         world.history_checker.history.reported = watched.then(Vec::new);
         for id in world.ids() {
@@ -305,6 +313,7 @@ impl<'a> World<'a> {
             faults_begun: 0,
             faults_by_hand: Faults::from(FAULTS_BY_HAND_FROM),
             checker: None,
+            conflicts: None,
             history_watch: (settings.histories != Histories::One).then(Box::default),
             told_members: members.clone(),
             told_of: None,
@@ -382,7 +391,8 @@ impl<'a> World<'a> {
 
     /// Returns the number of terms that had a leader, or 0 without a checker.
     pub(crate) fn elections(&self) -> u64 {
-        self.checker.as_ref().map_or(0, Checker::elections)
+        let edited = self.conflicts.as_deref().map(Conflicts::elections);
+        self.checker.as_ref().map(Checker::elections).or(edited).unwrap_or(0)
     }
 
     /// Returns a hash of everything that happened: every node input with its time, and everything that nodes wrote and

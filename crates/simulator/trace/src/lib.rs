@@ -10,6 +10,7 @@ mod act;
 mod changes;
 mod client;
 mod cuts;
+pub mod edits;
 mod event;
 pub mod export;
 mod faults;

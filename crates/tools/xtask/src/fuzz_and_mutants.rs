@@ -8,7 +8,7 @@ use crate::tools;
 use site::workspace::{Workspace, run};
 
 /// The fuzz targets. Each is a program of the package `fuzz`.
-pub const FUZZ_TARGETS: [&str; 15] = [
+pub const FUZZ_TARGETS: [&str; 16] = [
     "frame",
     "kept",
     "wal",
@@ -20,6 +20,7 @@ pub const FUZZ_TARGETS: [&str; 15] = [
     "lesson",
     "logs",
     "question",
+    "edit",
     "episode",
     "foreign",
     "patterns",

@@ -81,6 +81,7 @@ pub(super) fn run_of(scenario: &Scenario, lasts: Duration, seed: u64) -> sim::Sc
             founders_stand: false,
             checks_liveness: false,
             revision: raft_core::Revision::default(),
+            edits: Default::default(),
             seed,
             nodes: scenario.nodes,
             timing: Timing::default(),

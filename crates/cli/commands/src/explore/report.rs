@@ -191,6 +191,7 @@ impl Answer<'_> {
         });
         let ablated = self.start.rules().ablated();
         parts.extend(ablated.iter().map(|rule| format!("without the rule `{}`", rule.name())));
+        parts.extend(trace::edits::label(&settings.edits));
         parts.extend(self.args.guess.then(|| "wiped nodes guess".to_owned()));
         parts.join(", ")
     }
@@ -236,6 +237,7 @@ impl Answer<'_> {
             "features": names(settings.features),
             "snapshot_after": self.snapshot_after(),
             "ablated": Vec::from_iter(self.start.rules().ablated().iter().map(|rule| rule.name())),
+            "edits": Vec::from_iter(settings.edits.all().iter().map(trace::edits::text)),
             "bounds": Map::from_iter(bounds),
             "states": progress.states,
             "represented_states": progress.represented,

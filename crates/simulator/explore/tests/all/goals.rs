@@ -36,7 +36,7 @@ fn holds(goal: Goal, scenario: &Scenario) -> bool {
         world.nodes().filter(|node| node.view().role == Role::Leader).count()
     };
     match goal {
-        Goal::Violation => outcome.violation.is_some(),
+        Goal::Violation | Goal::Harm | Goal::BrokenFigure3 => outcome.violation.is_some(),
         Goal::TwoLeaders => leading() > 1,
         // The simulator ends a run at such a violation.
         Goal::TwoLeadersInATerm => {
@@ -62,6 +62,8 @@ fn a_run_replays_to_its_goal_and_no_random_run_reaches_an_impossible_one() {
         (Goal::DroppedEntries, None, 2, Some(7)),
         (Goal::TwoLeadersInATerm, None, 2, None),
         (Goal::TwoLeadersInATerm, Some(Rule::NewerTermStepsDown), 2, Some(7)),
+        (Goal::BrokenFigure3, None, 2, None),
+        (Goal::Harm, Some(Rule::VoteOnce), 1, Some(6)),
         (Goal::Violation, None, 2, None),
         (Goal::Violation, Some(Rule::VoteOnce), 1, Some(3)),
     ] {

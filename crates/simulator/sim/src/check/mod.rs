@@ -10,6 +10,7 @@
 
 mod accounting;
 mod by_write;
+mod conflicts;
 mod history;
 mod history_checker;
 mod linearizability;
@@ -31,6 +32,7 @@ pub use trace::Guarantee;
 use trace::ReportedViolation;
 
 pub use accounting::{Accounts, Items};
+pub(crate) use conflicts::Conflicts;
 pub use history::{Call, CallId, History, Returned};
 pub(crate) use history_checker::CLOCKS_DIFFER;
 pub use history_checker::{HistoryChecker, Judged};

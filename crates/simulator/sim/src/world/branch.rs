@@ -203,6 +203,7 @@ fn settings(seed: u64, nodes: u8, node: Option<&Node>) -> Settings {
         founders_stand: false,
         checks_liveness: false,
         revision: Revision::default(),
+        edits: node.map(|node| node.core().edits().clone()).unwrap_or_default(),
     }
 }
 

@@ -55,11 +55,19 @@ impl World<'_> {
     /// # Errors
     /// There is no commit in time, or a checker found another violation.
     pub(crate) fn check_liveness(&mut self) -> Result<Option<Duration>, Violation> {
-        let Some(healthy) = self.draw_healthy_set().filter(|_| self.timers_too_short().is_none()) else {
+        let (healthy, time) = if self.is_edited() {
+            (Some(self.running_majority()), self.time_to_commit_edited())
+        } else {
+            (
+                self.draw_healthy_set(),
+                Duration(COMMITS_WITHIN * self.settings().timing.election_max.0),
+            )
+        };
+        let Some(healthy) = healthy.filter(|_| self.timers_too_short().is_none()) else {
             return Ok(None);
         };
         let since = self.make_healthy(healthy)?;
-        let due = since + Duration(COMMITS_WITHIN * self.settings().timing.election_max.0);
+        let due = since + time;
         self.run_until(since, |_| false)?;
         while self.now < due && !self.has_ended() {
             self.probe_leaders()?;
@@ -72,7 +80,7 @@ impl World<'_> {
             }
         }
         // A change that was planned before can have made other nodes the voters.
-        if self.has_ended() || !self.is_majority_everywhere(&healthy.ids().collect::<Vec<_>>()) {
+        if self.has_ended() || !(self.is_edited() || self.is_majority_everywhere(&healthy.ids().collect::<Vec<_>>())) {
             return Ok(None);
         }
         let detail = format!(

@@ -74,6 +74,15 @@ impl World<'_> {
         self.carry_out_move(next, &[])
     }
 
+    /// Makes one more move at a later instant.
+    ///
+    /// # Errors
+    /// A checker found a violation.
+    pub fn make_move_at(&mut self, at: Instant, next: Move) -> Result<(), Violation> {
+        self.now = self.now.max(at);
+        self.make_move(next)
+    }
+
     /// Returns the latest message between two nodes that a move can deliver, with its number.
     pub fn latest_held(&self, from: NodeId, to: NodeId) -> Option<(u32, Message<Command>)> {
         let sent = self.held_frames.as_ref()?.sent.get(&(from, to))?;

@@ -87,6 +87,7 @@ impl World<'_> {
         if revision != Revision::default() {
             node.handle_input(self.now, NodeInput::SetRevision(revision), &mut outbox);
         }
+        self.edit(&mut node, &mut outbox);
         self.report_node(|| RunEventKind::Started {
             node: id,
             boot,
@@ -231,6 +232,9 @@ impl World<'_> {
     fn check_step(&mut self, position: usize, wrote: Option<WriteId>) -> Result<(), Violation> {
         self.watch_step(position)?;
         let slot = &mut self.slots[position];
+        if let (Some(node), Some(conflicts)) = (&slot.node, &mut self.conflicts) {
+            return conflicts.check_step(self.now, (&node.view(), &self.node_events), &mut self.history_checker);
+        }
         let (Some(node), Some(checker)) = (&slot.node, &mut self.checker) else {
             return Ok(());
         };

@@ -69,7 +69,10 @@ impl World<'_> {
         let config = self.config(slot.id, slot.boot);
         let booted = Node::boot(config, disk.files(), self.now, &mut NodeOutbox::default());
         // With a damaged log, no node starts until a person empties the disk.
-        let starts_as = booted.ok().map(|(node, _)| node.save());
+        let starts_as = booted.ok().map(|(mut node, _)| {
+            self.edit(&mut node, &mut NodeOutbox::default());
+            node.save()
+        });
         self.record_segment(
             position,
             TapeSegment::Down {

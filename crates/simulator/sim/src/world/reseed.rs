@@ -132,6 +132,7 @@ impl World<'_> {
             faults_begun: self.faults_begun,
             faults_by_hand: self.faults_by_hand.clone(),
             checker: self.checker.clone(),
+            conflicts: self.conflicts.clone(),
             history_watch: self.history_watch.clone(),
             told_members: self.told_members.clone(),
             told_of: self.told_of,

@@ -1,0 +1,122 @@
+//! Simulated runs with edits.
+
+use edits::{first_difference, own_text, parse};
+use node::Node;
+use raft_core::{Edits, Features, Instant, Line, Rule};
+use sim::file::{self, FileError};
+use sim::{FaultKinds, Scenario, ScenarioOptions};
+
+use crate::random;
+
+fn scenario(seed: u64, ablate: Option<Rule>) -> Scenario {
+    let faults =
+        "drop,duplicate,reorder,partition,heavy-tail,old-messages,crash,leader-crash,leader-cut,restart-all,lost-tail";
+    let options = ScenarioOptions {
+        nodes: Some(3 + (seed % 3) as u8),
+        seconds: Some(4),
+        faults: Some(FaultKinds::parse(faults).unwrap()),
+        rate: Some(20),
+        features: Some(Features::NONE),
+        ablate,
+        ..ScenarioOptions::default()
+    };
+    let mut scenario = Scenario::drawn(seed, options);
+    // The two kinds of run choose other nodes for this check.
+    scenario.settings.checks_liveness = false;
+    scenario.settings.delay_us += 1;
+    scenario.settings.compact_after = [2, 16][seed as usize % 2];
+    scenario
+}
+
+#[test]
+fn the_own_text_of_each_line_gives_the_unedited_run() {
+    let all = Edits::from(Vec::from_iter(
+        Line::ALL.iter().map(|line| own_text(*line).all()[0].clone()),
+    ));
+    for seed in 0..sweep::size(20, 400) {
+        let plain = scenario(seed, None);
+        let expected = sim::run(&plain, |_| true);
+        for edits in [&own_text(Line::ALL[seed as usize % Line::ALL.len()]), &all] {
+            let edited = plain.clone().edited(edits);
+            let outcome = sim::run(&edited, |_| true);
+            assert_eq!(
+                (outcome.trace_hash, outcome.violation),
+                (expected.trace_hash, None),
+                "seed {seed}"
+            );
+        }
+        if seed < sweep::size(1, 20) {
+            assert_eq!(first_difference(&plain.edited(&all)), None, "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_switch_and_the_edit_that_says_the_same_give_the_same_run() {
+    for (rule, text) in [
+        (Rule::VoteOnce, "is_vote_free = true"),
+        (
+            Rule::CompareTermBeforeLength,
+            "is_up_to_date = their_index >= our_index",
+        ),
+        (
+            Rule::FullMajority,
+            "votes_needed = (voters / 2).max(1); copies_needed = (voters / 2).max(1)",
+        ),
+        (Rule::RefuseStaleAppend, "obeys_leader = true"),
+        (Rule::CommitOwnTermOnly, "may_commit = true"),
+        (Rule::CommitBoundedByMatch, "follower_commit = leader_commit"),
+    ] {
+        for seed in 0..sweep::size(3, 100) {
+            let switched = scenario(seed, Some(rule)).edited(&own_text(Line::MayReply));
+            let edited = scenario(seed, None).edited(&parse(text).unwrap());
+            let (mut one, mut other) = (switched, edited);
+            (one.faults, one.operations) = (other.faults.clone(), other.operations.clone());
+            other.settings.faults = one.settings.faults;
+            let [one, other] = [one, other].map(|run| sim::run(&run, |_| true).trace_hash);
+            assert_eq!(one, other, "{text}, seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn no_edit_makes_a_node_panic_hang_or_grow() {
+    for seed in 0..sweep::size(120, 6_000) {
+        let (edits, end) = (random::edits(seed), Instant(4_000_000));
+        let edited = scenario(seed, None).edited(&edits);
+        let label = trace::edits::label(&edits).unwrap();
+        assert_eq!(
+            file::read(&file::write(&edited).unwrap()).as_ref(),
+            Ok(&edited),
+            "{label}"
+        );
+        let run = std::panic::catch_unwind(|| {
+            let (world, outcome) = sim::run_up_to(&edited, end, |_| true);
+            assert!(outcome.events < 1_000_000, "{} events", outcome.events);
+            for node in world.nodes() {
+                let state = node.save();
+                // Each entry takes a few dozen bytes, and elections can add one every millisecond.
+                assert!(state.len() < 200_000, "{} bytes", state.len());
+                assert_eq!(Node::load(&state).unwrap().core().edits(), &edits);
+            }
+        });
+        assert!(run.is_ok(), "seed {seed}: {label}");
+    }
+}
+
+#[test]
+fn only_an_edited_run_needs_the_new_file_and_it_has_no_extensions() {
+    let (plain, edits) = (scenario(1, None), parse("copies_needed = 1").unwrap());
+    let version = |scenario: &Scenario| file::write(scenario).unwrap()[file::MAGIC.len()];
+    let mut edited = plain.clone().edited(&edits);
+    assert_eq!((version(&plain), version(&edited)), (7, 12));
+    assert_eq!(
+        file::read_unedited(&file::write(&edited).unwrap()),
+        Err(FileError::Edited)
+    );
+    edited.settings.features = Features::default();
+    assert!(matches!(
+        file::read(&file::write(&edited).unwrap()),
+        Err(FileError::Absurd(_))
+    ));
+}

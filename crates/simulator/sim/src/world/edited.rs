@@ -1,0 +1,43 @@
+//! What differs in a world whose nodes have edits.
+
+use node::{Node, NodeInput, NodeOutbox};
+use raft_core::Duration;
+
+use super::World;
+use super::liveness::COMMITS_WITHIN;
+use crate::fault::bit_of;
+use crate::healthy_set::HealthySet;
+
+impl World<'_> {
+    /// Reports whether a line of Raft is replaced.
+    pub(crate) fn is_edited(&self) -> bool {
+        !self.settings().edits.is_empty()
+    }
+
+    /// Gives a node that has just booted the edits of the run.
+    pub(super) fn edit(&self, node: &mut Node, outbox: &mut NodeOutbox) {
+        if self.is_edited() {
+            node.handle_input(self.now, NodeInput::SetEdits(self.settings().edits.clone()), outbox);
+        }
+    }
+
+    /// Returns the nodes that must commit in an edited run: all that no fault holds down, if they are a majority, and otherwise all.
+    pub(super) fn running_majority(&self) -> HealthySet {
+        let mut nodes = self.ids();
+        nodes.retain(|id| !self.is_held_down(*id));
+        if 2 * nodes.len() <= self.slots.len() {
+            nodes = self.ids();
+        }
+        HealthySet::of(nodes.into_iter().map(bit_of).sum(), self.settings())
+    }
+
+    /// Returns the time that they get. Slow is not stuck: the leader may take a heartbeat for each entry, first back through the longest
+    /// log and then forward.
+    pub(super) fn time_to_commit_edited(&self) -> Duration {
+        let settings = self.settings();
+        let longest_log = self.nodes().map(|node| node.view().last_index().0).max().unwrap_or(0);
+        let for_entry =
+            settings.timing.heartbeat.0 + 2 * (settings.delay_us + settings.jitter_us) + settings.flush_us.1;
+        Duration(COMMITS_WITHIN * settings.longest_timeout().0 + 2 * longest_log * for_entry)
+    }
+}
