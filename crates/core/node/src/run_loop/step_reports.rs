@@ -4,8 +4,8 @@ use raft_core::Role;
 
 /// The most such reports in a second of wall time. That covers the usual load. The page could not keep up with the highest one.
 const REPORTS_A_SECOND_MAX: f64 = 1_000.0;
-/// So many more can come at once.
-const BURST_MAX: f64 = 250.0;
+/// So many more can come at once. With more, a row of quick calls would stay slow for longer.
+const BURST_MAX: f64 = 100.0;
 
 /// Counts the flushes with news.
 #[derive(Debug, Default)]
@@ -43,7 +43,7 @@ mod tests {
             };
             (0..flushes).filter(allows).count()
         });
-        assert_eq!(allowed, [20, 800, 284, 0, 15, 20]);
+        assert_eq!(allowed, [20, 800, 113, 0, 18, 20]);
     }
 
     #[test]
