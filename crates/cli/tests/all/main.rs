@@ -8,6 +8,7 @@ mod committed;
 mod containers;
 mod deadlines;
 mod drills;
+mod edit;
 mod endurance;
 mod evaluate;
 mod examples;

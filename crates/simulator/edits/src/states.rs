@@ -74,7 +74,7 @@ pub(crate) const LATER_RUNGS: [Rung; 6] = [
         },
         25,
     ),
-    rung(Origin::Empty(4), SMALL, 25),
+    rung(Origin::Empty(4), Bounds { messages: 2, ..SMALL }, 25),
     rung(Origin::Position(0), SMALL, 15),
     rung(
         Origin::Position(1),

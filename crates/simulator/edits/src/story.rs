@@ -1,7 +1,7 @@
 //! Chooses the events that tell a found run.
 
 use node::protocol::NodeEvent;
-use raft_core::Event;
+use raft_core::{Event, Instant};
 use sim::Scenario;
 use trace::{RunEvent, RunEventKind};
 
@@ -13,6 +13,8 @@ pub fn main_events(scenario: &Scenario) -> Vec<RunEvent> {
         |_| true,
         |event| events.extend(is_main(&event.what).then_some(event)),
     );
+    // The label of the run is a fault at its first instant.
+    events.retain(|event| event.at > Instant(0));
     events.sort_by_key(|event| event.at);
     events
 }

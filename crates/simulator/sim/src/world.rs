@@ -244,10 +244,10 @@ impl<'a> World<'a> {
         {
             checker.expect_old_snapshots();
         }
-        if world.is_edited() {
-            (world.checker, world.conflicts) = (None, Some(Box::default()));
-        }
         world.reported = watched.then(Vec::new);
+        if world.is_edited() {
+            world.begin_edited();
+        }
         world.history_checker.history.reported = watched.then(Vec::new);
         for id in world.ids() {
             world.boot_first(id)?;

@@ -79,10 +79,12 @@ impl Answer<'_> {
             lines.extend(costs_to_text(searched));
         }
         lines.push(format!("\nThis took {:.1} s.", self.wall_seconds));
-        lines.extend(
-            self.file
-                .map(|file| format!("To see every event: ftq replay {} --until violation", out::quoted(file))),
-        );
+        lines.extend(self.file.map(|file| {
+            format!(
+                "To see the messages before its end: ftq replay {} --until violation",
+                out::quoted(file)
+            )
+        }));
         lines.join("\n") + "\n"
     }
 

@@ -14,6 +14,12 @@ impl World<'_> {
         !self.settings().edits.is_empty()
     }
 
+    /// Replaces the checker, and labels the run in its events, so that every export has the edits.
+    pub(super) fn begin_edited(&mut self) {
+        (self.checker, self.conflicts) = (None, Some(Box::default()));
+        self.fault_by_hand("edits".to_owned(), trace::edits::label(&self.settings().edits));
+    }
+
     /// Gives a node that has just booted the edits of the run.
     pub(super) fn edit(&self, node: &mut Node, outbox: &mut NodeOutbox) {
         if self.is_edited() {
