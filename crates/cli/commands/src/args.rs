@@ -42,7 +42,7 @@ const FLUSH_MS_MAX: u64 = file::FLUSH_US_MAX / 1000;
 ///   ftq replay failure.ftq --until violation
 ///                                 prints what led to the violation
 ///   ftq explore                   tries every order of events
-///   ftq edit 'copies_needed = 1'  changes a line of Raft, and judges that
+///   ftq edit                      changes a line of Raft, and judges that
 ///
 /// For your own Raft:
 ///   ftq check n1.log n2.log       tells who led when, and judges the logs

@@ -37,7 +37,7 @@ Examples:
 Exit codes:
   0  nothing found
   1  unsafe or stuck
-  2  nothing was done: a mistake in an edit, a file that cannot be written";
+  2  nothing was done: a mistake in an edit, or an unwritable file";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
