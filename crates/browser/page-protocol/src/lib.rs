@@ -3,6 +3,7 @@
 //!
 //! Both directions are bytes of [`node::codec`]. A port, canvas or file is transferred with its message.
 
+mod change;
 mod dare;
 mod decision;
 mod exhaustive;
@@ -25,6 +26,7 @@ use node::protocol::{AdminRequest, Resume, ToNode};
 use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
+pub use self::change::*;
 pub use self::dare::{DARES, DareView, Position as DarePosition, dare_without};
 pub use self::decision::*;
 pub use self::exhaustive::*;

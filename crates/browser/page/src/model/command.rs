@@ -169,6 +169,8 @@ pub enum Command {
     CloseCard,
     /// Shows a tab in the panel for reading.
     ShowTab(SideTab),
+    /// Shows the sheet *Rules*, with these edits in it: `name = body; name = body`.
+    OpenRules(Option<String>),
     /// Unfolds these parts, and folds the others.
     SetUnfolded(Unfolded),
     /// Unfolds one part.
@@ -295,6 +297,7 @@ impl Model {
                 self.layout.side_tab = SideTab::Story;
             }
             Command::ShowTab(tab) => self.layout.side_tab = tab,
+            Command::OpenRules(_) => self.layout.side_tab = SideTab::Paper,
             Command::SetUnfolded(unfolded) => self.set_unfolded(unfolded),
             Command::Unfold(part) => self.set_unfolded(self.unfolded().with(part, true)),
             Command::Fold(part) => self.set_unfolded(self.unfolded().with(part, false)),
