@@ -4,7 +4,6 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `parse` | the text of an edit, and its errors |
 //! | `verdict` | the order of the searches, and their bounds |
 //! | `states` | searches of all states, from empty disks and from prepared positions |
 //! | `plays`, `opponent`, `positions` | runs in which an opponent chooses each leader and what it gets done; figures 7 and 8 as such runs |
@@ -17,7 +16,6 @@
 
 mod difference;
 mod opponent;
-mod parse;
 mod plays;
 mod positions;
 mod seeds;
@@ -27,7 +25,7 @@ mod story;
 mod verdict;
 
 pub use difference::{FirstDifference, first_difference};
-pub use parse::{EditError, TEXT_BYTES_MAX, own_text, parse};
+pub use trace::edits::{EditError, TEXT_BYTES_MAX, own_text, parse};
 pub use situations::Cost;
 pub use story::main_events;
 pub use verdict::{Effort, Finding, Searched, SearchedStates, Stall, Verdict, Way, judge};

@@ -14,8 +14,8 @@ use rayon::prelude::*;
 use sim::Scenario;
 use sim::check::{Guarantee, Violation};
 use sim::shrink::shrink;
+use trace::edits::own_text;
 
-use crate::parse::own_text;
 use crate::plays::Plan;
 use crate::seeds;
 use crate::situations::{Cost, SITUATIONS};

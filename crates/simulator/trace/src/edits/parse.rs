@@ -6,12 +6,13 @@ use std::fmt;
 use std::ops::Range;
 
 use raft_core::{EDIT_OPERATIONS_MAX, Edit, EditOperation, Edits, Line, Operator, ValueKind};
-use trace::edits::{Binding, spelling};
 use winnow::combinator::{Infix, Postfix, alt, expression, opt};
 use winnow::error::ParserError;
 use winnow::stream::Location;
 use winnow::token::take_while;
 use winnow::{LocatingSlice, Parser, Stateful};
+
+use super::{Binding, spelling};
 
 /// The most bytes of the text of all edits.
 pub const TEXT_BYTES_MAX: usize = 8_192;
