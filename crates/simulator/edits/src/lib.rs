@@ -22,10 +22,12 @@ mod seeds;
 mod situations;
 mod states;
 mod story;
+mod switches;
 mod verdict;
 
 pub use difference::{FirstDifference, first_difference};
 pub use trace::edits::{EditError, TEXT_BYTES_MAX, own_text, parse};
 pub use situations::Cost;
 pub use story::main_events;
+pub use switches::judge_without;
 pub use verdict::{Effort, Finding, Searched, SearchedStates, Stall, Verdict, Way, judge};

@@ -110,6 +110,8 @@ pub struct Searched {
     pub costs: Vec<(&'static str, Cost, Cost)>,
     /// A guarantee of figure 3 that some run breaks, although no run was found from there to harm.
     pub broken: Option<Guarantee>,
+    /// A run up to the step that breaks `broken`, so that it can be played.
+    pub wrong_step: Option<Finding>,
 }
 
 /// How far one search of all states has come.

@@ -9,4 +9,4 @@ mod without_rule;
 pub(crate) mod worker;
 
 pub use futures::{STATES_MAX, possibility};
-pub use without_rule::broken_run;
+pub use without_rule::{broken_run, verdict_without};
