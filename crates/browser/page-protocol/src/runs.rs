@@ -4,7 +4,7 @@ use std::fmt;
 
 use node::protocol::Arriving;
 use node::protocol::{LogPatch, MessageId, QueuesSummary, Status};
-use raft_core::{Instant, LogIndex, NodeId, Options, Rules};
+use raft_core::{Edits, Instant, LogIndex, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
 
 use crate::{ConfirmableAction, Finding, Harm, RunId};
@@ -107,6 +107,8 @@ pub struct RunSummary {
     pub is_shown: bool,
     /// Whether a node ran without a rule of Raft, in this run or before it branched.
     pub is_ablated: bool,
+    /// Whether its nodes follow an edit of a line of Raft.
+    pub is_edited: bool,
     /// Whether a person has altered a node, in this run or before it branched.
     pub is_altered: bool,
 }
@@ -190,6 +192,8 @@ impl Verdict {
 pub struct Ablation {
     /// The rules in force at the shown instant, if that is not the present of the live run.
     pub rules: Rules,
+    /// The edits of the run. The live run never has any.
+    pub edits: Edits,
     /// Whether a rule has been off at the shown instant or before.
     pub has_lacked_rule: bool,
     /// The label that names all rules that were ever off; `None` if the run is not ablated.

@@ -21,7 +21,8 @@ use node::protocol::{
 use node::slow_disks::{SlowDisks, SlowMajority};
 use page_protocol::{RunId, Shown, ShownNode};
 use raft_core::{
-    Configuration, Duration, EmptyDisk, Entry, Event, Instant, LogIndex, NodeId, Options, Role, Rules, Standing, Term,
+    Configuration, Duration, Edits, EmptyDisk, Entry, Event, Instant, LogIndex, NodeId, Options, Role, Rules, Standing,
+    Term,
 };
 
 use super::flights::{Flight, Flights};
@@ -44,7 +45,9 @@ pub struct Cluster {
     pub options: Options,
     /// The rules of Raft that the nodes follow.
     pub rules: Rules,
-    /// Whether a rule is off, or has been off earlier in this run. What the nodes did then can still do harm.
+    /// The lines of Raft that they replace.
+    pub edits: Edits,
+    /// Whether a line is edited, or a rule is off or has been off in this run. What the nodes did then can still do harm.
     pub has_lacked_rule: bool,
     /// The messages in flight.
     pub flights: Flights,
@@ -140,15 +143,9 @@ impl Cluster {
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Cluster {
         let members: Vec<NodeId> = members.into_iter().collect();
         Cluster {
-            moment: None,
             configuration: Configuration::of_voters(&members),
-            options: Options::default(),
-            rules: Rules::default(),
-            has_lacked_rule: false,
             nodes: members.into_iter().map(Node::new).collect(),
-            flights: Flights::default(),
-            slow_disks: SlowDisks::default(),
-            slow_from: Instant(0),
+            ..Cluster::default()
         }
     }
 

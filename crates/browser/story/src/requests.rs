@@ -1,7 +1,7 @@
 //! What the page asks the recorder about episodes, and the answers.
 
 use page_protocol::{RunId, Shown};
-use raft_core::{Duration, Instant, NodeId, Rules};
+use raft_core::{Duration, Edits, Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
@@ -208,9 +208,11 @@ pub struct Still {
     pub viewpoint: Viewpoint,
     /// The rules that they follow.
     pub rules: Rules,
+    /// Their edits.
+    pub edits: Edits,
     /// Their longest election timeout.
     pub timeout_max: Duration,
-    /// The label of an ablated or altered run.
+    /// The label of an edited, ablated or altered run.
     pub label: Option<String>,
     /// The names that a person has given the first nodes.
     pub node_names: Vec<String>,
@@ -221,6 +223,7 @@ impl Still {
     pub fn cluster(&self) -> Cluster {
         let mut cluster = Cluster::at(self.shown.clone(), &Cluster::new([]));
         cluster.set_rules(self.rules);
+        cluster.set_edits(&self.edits);
         cluster
     }
 }

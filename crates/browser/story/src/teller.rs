@@ -9,7 +9,7 @@ mod nodes;
 use std::collections::VecDeque;
 
 use node::protocol::{NodeEvent, Report};
-use raft_core::{Duration, Event, Instant, NodeId, Options};
+use raft_core::{Duration, Edits, Event, Instant, NodeId, Options};
 use trace::ClientEvent;
 
 use crate::client_talks::Exchange;
@@ -61,6 +61,11 @@ impl Teller {
             now: at,
             ..Teller::default()
         }
+    }
+
+    /// Notes the edits of the run. No journal has them.
+    pub fn set_edits(&mut self, edits: &Edits) {
+        self.cluster.set_edits(edits);
     }
 
     /// Takes over what lasts from before its first instant. Call this after [`Teller::introduce`].

@@ -167,9 +167,7 @@ fn read_file(path: &Path) -> Result<Offer, String> {
 /// The file is incomplete or damaged, or another version of FTQueue wrote it.
 fn check_run(bytes: &[u8]) -> Result<(), String> {
     if bytes.starts_with(&sim::file::MAGIC) {
-        return sim::file::read_unedited(bytes)
-            .map(drop)
-            .map_err(|error| error.to_string());
+        return sim::file::read(bytes).map(drop).map_err(|error| error.to_string());
     }
     // Unpacking verifies the checksum and is fast. Rebuilding the run can take long, but gives the reason at once if the checksum is wrong.
     match recorder::body_of(bytes) {

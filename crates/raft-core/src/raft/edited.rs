@@ -3,12 +3,17 @@
 use super::{Out, Raft, RoleState};
 use crate::decider::Decider;
 use crate::decisions::Decides;
-use crate::{Difference, Duration, Edits, Event, FollowReason, Line, Machine, NodeId, Outbox, Term};
+use crate::{Difference, Duration, Edits, Event, FollowReason, Line, Machine, NodeId, Outbox, Rules, Term};
 
 impl<M: Machine> Raft<M> {
     /// Returns the edits that the node follows.
     pub fn edits(&self) -> &Edits {
         &self.decider.edits
+    }
+
+    /// Reports whether the node follows Raft: it has no edit, and no rule is off.
+    pub fn is_raft(&self) -> bool {
+        self.config.rules == Rules::default() && self.edits().is_empty()
     }
 
     /// Reports whether the node decides a line as Raft does: no edit replaces it, and no rule is off that changes it.

@@ -63,8 +63,6 @@ pub enum FileError {
     TooMuch,
     /// A setting, a fault or an operation is impossible, for this reason.
     Absurd(&'static str),
-    /// It has edits, and its reader can only show runs of Raft's own lines.
-    Edited,
     /// No leader can be elected with its timers.
     Timing(TimingError),
 }
@@ -180,16 +178,6 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
     check_moves(&scenario)?;
     check_edited(&scenario)?;
     Ok(scenario)
-}
-
-/// Reads a scenario like [`read`], for a caller whose words about a run assume Raft's own lines.
-///
-/// # Errors
-/// As for [`read`], or the run is edited.
-pub fn read_unedited(bytes: &[u8]) -> Result<Scenario, FileError> {
-    Some(read(bytes)?)
-        .filter(|scenario| scenario.settings.edits.is_empty())
-        .ok_or(FileError::Edited)
 }
 
 /// Checks that an edited run has only what its checks can judge. Links without any delay would let an edit stop the time.
@@ -329,10 +317,6 @@ impl fmt::Display for FileError {
                 "it has more operations and faults than a saved run may have: create a shorter one from its seed"
             ),
             FileError::Absurd(why) => write!(f, "it cannot be run, because {why}: create it again from its seed"),
-            FileError::Edited => write!(
-                f,
-                "a line of Raft is edited in it, and only the simulator can repeat that: use `ftq replay FILE --until violation`"
-            ),
             FileError::Timing(error) => write!(f, "no leader could be elected in it. {error}"),
         }
     }

@@ -256,7 +256,8 @@ impl Tape {
             TapeSegment::Ended { at } => self.end(id, boot, at),
             TapeSegment::Down { at, starts_as } => {
                 if let Some(state) = &starts_as {
-                    Node::load(state).map_err(BeginError::State)?;
+                    self.ablations
+                        .note_edits(&Node::load(state).map_err(BeginError::State)?);
                     self.add_slots(id, at);
                 }
                 self.change_disk(id, boot, at, starts_as.as_deref());

@@ -139,7 +139,8 @@ impl Model {
         let ablation = &self.panel.ablation;
         if let Some(past) = &mut self.shown.past {
             past.cluster.has_lacked_rule = ablation.has_lacked_rule;
-            past.cluster.set_rules(ablation.rules);
+            past.cluster.rules = ablation.rules;
+            past.cluster.set_edits(&ablation.edits);
         } else {
             self.live.has_lacked_rule = ablation.has_lacked_rule || self.live.rules != Rules::default();
         }

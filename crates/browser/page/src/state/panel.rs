@@ -195,6 +195,7 @@ mod tests {
             notes: Vec::new(),
             is_shown: true,
             is_ablated: false,
+            is_edited: false,
             is_altered: false,
         };
         for (run, expected) in [

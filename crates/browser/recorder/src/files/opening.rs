@@ -276,7 +276,7 @@ async fn runs_of(bytes: Vec<u8>, name: &str, room: usize, yielder: &Yielder) -> 
         Err(RunFileError::Foreign) => {}
         Err(why) => return Err(why),
     }
-    let scenario = sim::file::read_unedited(&bytes).map_err(|why| match why {
+    let scenario = sim::file::read(&bytes).map_err(|why| match why {
         FileError::Foreign => RunFileError::Foreign,
         why => RunFileError::Scenario(why),
     })?;

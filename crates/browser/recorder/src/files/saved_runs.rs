@@ -198,7 +198,7 @@ pub(super) async fn rebuild_first_run(
     for (part, read) in opened.parts() {
         match part {
             RunFilePart::Scenario(bytes) => {
-                let scenario = sim::file::read_unedited(&bytes).map_err(RunFileError::Scenario)?;
+                let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
                 run = Run::of_scenario(&members, id, cut(&head.name), scenario, yielder).await;
             }
             RunFilePart::Segments(segment) => run

@@ -1,8 +1,8 @@
-//! Reports which rules of Raft are switched off in a run and what is altered, and shows the instant at which such a run violates a guarantee.
+//! Reports which rules of Raft are switched off in a run, what is edited and what is altered, and shows the instant at which such a run violates a guarantee.
 
 use node::Node;
 use page_protocol::{Ablation, LIVE, RunId};
-use raft_core::{Instant, Rule, Rules};
+use raft_core::{Edits, Instant, Rule, Rules};
 use sim::check::Violation;
 use trace::ReportedViolation;
 use trace::rules::{self, title, titles};
@@ -44,6 +44,16 @@ impl Run {
         !self.rules_off(Instant::NEVER).is_empty()
     }
 
+    /// Returns the edits that its nodes follow.
+    pub(crate) fn edits(&self) -> &Edits {
+        &self.checked_run.tape.ablations.edits
+    }
+
+    /// Reports whether it has any.
+    pub(crate) fn is_edited(&self) -> bool {
+        !self.edits().is_empty()
+    }
+
     /// Reports whether a person has altered a node up to an instant, here or in the runs before this one.
     pub(crate) fn is_altered(&self, until: Instant) -> bool {
         self.checked_run
@@ -54,20 +64,22 @@ impl Run {
             .is_some()
     }
 
-    /// Returns the words that mark this run wherever it is shown: `ablated`, `altered`, both or none.
+    /// Returns the words that mark this run wherever it is shown: any of `edited`, `ablated` and `altered`.
     pub(crate) fn marks(&self) -> Vec<&'static str> {
         let marks = [
+            (self.is_edited(), "edited"),
             (self.is_ablated(), "ablated"),
             (self.is_altered(Instant::NEVER), "altered"),
         ];
         marks.into_iter().filter_map(|(is, mark)| is.then_some(mark)).collect()
     }
 
-    /// Returns the line that says in pictures and exports which rules were off and what was altered last, if anything.
+    /// Returns the line that says in pictures and exports what is edited, which rules were off and what was altered last, if anything.
     pub(crate) fn label(&self) -> Option<String> {
         let last = self.checked_run.tape.ablations.alterations.last();
         let altered = last.map(|(_, alteration)| format!("altered: {alteration}"));
-        let parts: Vec<String> = self.ablation_label().into_iter().chain(altered).collect();
+        let parts = [trace::edits::label(self.edits()), self.ablation_label(), altered];
+        let parts = Vec::from_iter(parts.into_iter().flatten());
         (!parts.is_empty()).then(|| parts.join(" · "))
     }
 
@@ -82,15 +94,16 @@ impl Run {
         self.failures().violation.as_ref().map(Violation::reported)
     }
 
-    /// Returns the instant of the first violation, if a rule was off or a node was altered before it.
+    /// Returns the instant of the first violation, if the run is edited, or a rule was off or a node was altered before it.
     fn provoked_violation(&self) -> Option<Instant> {
         let at = (!self.marks().is_empty()).then(|| self.first_violation())??.at;
-        (self.is_altered(at) || !self.rules_off(at).is_empty()).then_some(at)
+        (self.is_edited() || self.is_altered(at) || !self.rules_off(at).is_empty()).then_some(at)
     }
 
     /// Returns the same if only a rule can be the cause.
     pub(crate) fn ablated_violation(&self) -> Option<Instant> {
-        self.provoked_violation().filter(|at| !self.is_altered(*at))
+        self.provoked_violation()
+            .filter(|at| !self.is_edited() && !self.is_altered(*at))
     }
 
     /// Returns a sentence about the rules whose absence led to the violation at this instant.
@@ -142,6 +155,7 @@ impl Recording {
         let ablations = &run.checked_run.tape.ablations;
         Ablation {
             rules: self.view.rules,
+            edits: run.edits().clone(),
             has_lacked_rule: !ablations.until(at).is_empty(),
             label: run.ablation_label(),
             finding: run.ablated_violation().map(|at| run.finding(at)),

@@ -184,6 +184,9 @@ impl Recording {
     pub(crate) fn go_live(&mut self) {
         self.rollback.confirmation = None;
         self.view.panel_is_stale = true;
+        if self.refuses_edited() {
+            return;
+        }
         let (run, at) = self.shown();
         let (id, name, is_own) = (run.id, run.name.clone(), run.is_own);
         if let Err(why) = self.check_ready(is_own) {
@@ -224,6 +227,20 @@ impl Recording {
         } else {
             self.create_separate_cluster(&name, to, founders, logs);
         }
+    }
+
+    /// Reports whether the shown run is edited, and tells the person that no real cluster can continue it then.
+    pub(super) fn refuses_edited(&mut self) -> bool {
+        let is_edited = self.run_shown().is_edited();
+        if is_edited {
+            self.rollback.confirmation = None;
+            self.view.panel_is_stale = true;
+            self.notify(
+                "A line of Raft is edited in this run, so no real cluster can continue it. Act here instead: that starts a simulated branch."
+                    .to_owned(),
+            );
+        }
+        is_edited
     }
 
     /// Checks that a rollback or an undo can start, or returns a notice. A separate cluster needs no epoch of this one.

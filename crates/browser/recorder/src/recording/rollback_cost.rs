@@ -15,6 +15,9 @@ use crate::run::Run;
 impl Recording {
     /// Asks a person to confirm a rollback to the shown instant.
     pub(crate) fn ask_go_live(&mut self) {
+        if self.refuses_edited() {
+            return;
+        }
         let (run, at) = self.shown();
         let seconds = at.0 as f64 / 1e6;
         let text = if run.is_own {

@@ -275,6 +275,7 @@ impl Recording {
         let moment = run.checked_run.tape.cluster_at(at);
         let count = moment.nodes.iter().map(|(id, _)| id.0).max();
         let mut teller = Teller::new(at, count.unwrap_or_default());
+        teller.set_edits(run.edits());
         for (id, running) in &moment.nodes {
             if let Some(mut node) = running
                 .as_ref()

@@ -221,6 +221,7 @@ impl Recording {
             notes: run.notes.iter().map(|(at, note)| (*at, note.clone())).collect(),
             is_shown: run.id == self.view.run,
             is_ablated: run.is_ablated(),
+            is_edited: run.is_edited(),
             is_altered: run.is_altered(Instant::NEVER),
         }
     }
@@ -247,6 +248,7 @@ impl Recording {
         let moment = self.run_at(run, at).checked_run.tape.cluster_at(at);
         let mut cluster = Cluster::of_nodes(self.described_nodes(run, &moment, at, None));
         cluster.set_rules(self.rules_at(run, &moment));
+        cluster.set_edits(run.edits());
         cluster
     }
 
@@ -264,6 +266,7 @@ impl Recording {
             shown,
             viewpoint: self.journal(run, None, at).viewpoint(at),
             rules: self.rules_at(run, &moment),
+            edits: run.edits().clone(),
             timeout_max: timing_of(&moment).election_max,
             label: run.label(),
             node_names: run.node_names.clone(),

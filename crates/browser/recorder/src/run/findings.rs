@@ -3,7 +3,7 @@
 use node::Node;
 use node::protocol::NodeEvent;
 use page_protocol::{Check, Finding, Harm, Witnesses, restates_rule};
-use raft_core::{Event, Instant, LogIndex, NodeId, Rules, Term};
+use raft_core::{Event, Instant, LogIndex, NodeId, Term};
 use sim::check::{Guarantee, Violation, WrongStep};
 use sim::checked_run::LaterStep;
 use trace::{RunEvent, RunEventKind, SimulatedFault, UserAction};
@@ -143,7 +143,7 @@ impl Run {
         }
         // The calls of other runs can arrive after the steps that they have caused.
         let (at, running) = (tape.reached(), || tape.members().filter_map(|id| tape.node(id)));
-        let is_changed = || running().any(|node| node.rules() != Rules::default()) || self.is_altered(at);
+        let is_changed = || running().any(|node| !node.core().is_raft()) || self.is_altered(at);
         if self.branch.is_none() || tape.next_at().is_some_and(|next| next <= at) || !is_changed() {
             return;
         }

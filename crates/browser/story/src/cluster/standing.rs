@@ -1,6 +1,6 @@
 //! Which nodes belong to the cluster, and which of them count in a majority.
 
-use raft_core::{Configuration, LogIndex, NodeId, Role, Rules, Standing, Term};
+use raft_core::{Configuration, Edits, LogIndex, NodeId, Role, Rules, Standing, Term};
 use trace::NonVoter;
 
 use super::{Cluster, Node};
@@ -43,10 +43,21 @@ impl Cluster {
     /// Notes the rules that all nodes follow. The nodes do not report them.
     pub fn set_rules(&mut self, rules: Rules) {
         self.rules = rules;
-        self.has_lacked_rule |= rules != Rules::default();
+        self.has_lacked_rule |= !self.follows_raft();
         for node in &mut self.nodes {
             node.threshold = Threshold::of(rules);
         }
+    }
+
+    /// Notes the edits that all nodes follow.
+    pub fn set_edits(&mut self, edits: &Edits) {
+        self.edits = edits.clone();
+        self.set_rules(self.rules);
+    }
+
+    /// Reports whether the nodes follow Raft: no rule is off, and no line is edited. Each claim that assumes Raft needs this.
+    pub fn follows_raft(&self) -> bool {
+        self.rules == Rules::default() && self.edits.is_empty()
     }
 
     /// Adds or drops nodes at the end, so that their numbers are 1 to `count`.

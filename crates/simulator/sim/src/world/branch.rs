@@ -83,7 +83,11 @@ impl World<'static> {
         let nodes = moment.nodes.iter().map(|(_, node)| node.as_ref());
         let known = nodes.chain(disks.iter().map(|disk| disk.as_ref().map(|disk| &disk.starts_as)));
         let scenario = Scenario {
-            settings: settings(seed, ids.len() as u8, known.flatten().next()),
+            settings: Settings {
+                // The node on a wiped disk has none.
+                edits: tape.ablations.edits.clone(),
+                ..settings(seed, ids.len() as u8, known.flatten().next())
+            },
             faults: Vec::new(),
             operations: Vec::new(),
             moves: Vec::new(),

@@ -1,9 +1,9 @@
-//! The rules without which nodes have run, and the alterations of a run.
+//! The rules without which nodes have run, their edits, and the alterations of a run.
 
 use std::collections::BTreeMap;
 
 use node::Node;
-use raft_core::{Instant, Rule, Rules};
+use raft_core::{Edits, Instant, Rule, Rules};
 
 use crate::Alteration;
 
@@ -15,6 +15,8 @@ pub struct Ablations {
     since: BTreeMap<Rule, Instant>,
     /// The rules of the node that was seen last.
     seen: Rules,
+    /// The edits of the nodes. A run has them from its start, and so have its branches.
+    pub edits: Edits,
     /// The alterations of this run and of the runs before it, oldest first. The recorder adds them, because a replay does not show all of them.
     pub alterations: Vec<(Instant, Alteration)>,
 }
@@ -22,9 +24,19 @@ pub struct Ablations {
 impl Ablations {
     /// Notes the rules of a node at an instant, if it runs.
     pub(super) fn observe(&mut self, at: Instant, node: Option<&Node>) {
+        if let Some(node) = node {
+            self.note_edits(node);
+        }
         if let Some(rules) = node.map(Node::rules).filter(|rules| *rules != self.seen) {
             self.seen = rules;
             self.add(rules.ablated().into_iter().map(|rule| (rule, at)));
+        }
+    }
+
+    /// Notes the edits of a node. One that boots gets them only with its first input.
+    pub(super) fn note_edits(&mut self, node: &Node) {
+        if self.edits.is_empty() && !node.core().edits().is_empty() {
+            self.edits = node.core().edits().clone();
         }
     }
 
@@ -36,9 +48,10 @@ impl Ablations {
         }
     }
 
-    /// Takes over the rules that were off, and the alterations, up to the instant at which this run continues another.
+    /// Takes over the edits, the rules that were off, and the alterations, up to the instant at which this run continues another.
     pub fn inherit(&mut self, before: &Ablations, at: Instant) {
         self.add(before.until(at));
+        self.edits = before.edits.clone();
         self.alterations = before.alterations_until(at).collect();
     }
 

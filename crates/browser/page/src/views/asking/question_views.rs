@@ -14,6 +14,8 @@ pub(crate) struct QuestionViews {
     pub(crate) open_logs: fn(),
     pub(crate) open_picture: fn(),
     pub(crate) copy_link: fn(),
+    /// Plays the shown run, which is edited or has lacked a rule, beside the same moves with Raft's own lines and all rules.
+    pub(crate) compare_with_rule: fn(),
     /// Plays the moves of the won dare beside the same moves with its rule.
     pub(crate) compare_dare: fn(),
     /// Copies the link to that comparison.

@@ -32,6 +32,7 @@ pub(crate) fn mount() {
         open_logs: given_logs::open,
         open_picture: picture::open,
         copy_link: episode_link::open,
+        compare_with_rule: without_rule::compare_with_rule,
         compare_dare: without_rule::compare_dare,
         copy_dare_link: without_rule::copy_dare_link,
         what_breaks: exhaustive::show_what_breaks,

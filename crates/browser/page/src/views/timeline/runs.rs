@@ -75,7 +75,7 @@ fn reveal_shown_run() {
 
 /// The button that shows a run.
 fn run(run: RunSummary) -> widgets::Item {
-    let (id, is_ablated, is_altered) = (run.id, run.is_ablated, run.is_altered);
+    let (id, is_edited, is_ablated, is_altered) = (run.id, run.is_edited, run.is_ablated, run.is_altered);
     let title = match (run.branched_from, run.span) {
         (Some((_, at)), _) if !run.acts.is_empty() => {
             format!("branched at {:.3} s: {}", seconds(at), run.acts.join("; "))
@@ -93,7 +93,7 @@ fn run(run: RunSummary) -> widgets::Item {
     let is_own = panel::is_own_name(&run.name);
     let is_shown = move |panel: &Panel| panel.shown().is_some_and(|shown| shown.id == id);
     item(
-        format!("{} {name} {title} {is_ablated} {is_altered}", id.0),
+        format!("{} {name} {title} {is_edited} {is_ablated} {is_altered}", id.0),
         move || {
             view! {
                 <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
@@ -101,6 +101,7 @@ fn run(run: RunSummary) -> widgets::Item {
                     <span data-own-text=is_own>{name}</span>
                     {(id == LIVE).then(|| view! { <small hidden=flag(|model| !model.shows_past() || shows_other_run(model))>"its past"</small> })}
                     {branched_from.map(|text| view! { <small>{text}</small> })}
+                    {is_edited.then(|| view! { <small class="ablated">"edited"</small> })}
                     {is_ablated.then(|| view! { <small class="ablated">"rule off"</small> })}
                     {is_altered.then(|| view! { <small class="ablated">"altered"</small> })}
                 </button>

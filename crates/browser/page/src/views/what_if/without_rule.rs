@@ -39,6 +39,11 @@ async fn play_without(rule: Rule) -> Result<(), String> {
     Ok(())
 }
 
+/// Plays the shown run beside the same moves with Raft's own lines and all rules.
+pub(crate) fn compare_with_rule() {
+    compare_dare();
+}
+
 /// Plays the moves of the shown dare beside the same moves with its rule.
 pub(crate) fn compare_dare() {
     browser::spawn(async {
