@@ -6,7 +6,7 @@ use std::fmt;
 use ftqueue::{Label, Operation};
 use netem::LinkSettings;
 use node::protocol::{AdminRequest, MessageAction, MessageId};
-use raft_core::{Duration, Features, LogIndex, NodeId, Rules, Timing};
+use raft_core::{Duration, Edits, Features, LogIndex, NodeId, Rules, Timing};
 use serde::{Deserialize, Serialize};
 
 /// The delay from which the description of a link names it, in microseconds.
@@ -87,6 +87,8 @@ pub enum SimulatedFault {
     Call(NodeId, Option<Label>, Operation),
     /// Like `Call`, but it begins only when all earlier calls of its side have ended. After a repair, several clients can have those.
     CallInTurn(NodeId, Option<Label>, Operation),
+    /// Makes all nodes follow these edits, also after a restart. A run has only one set of edits, so an edited run ignores this.
+    Edit(Edits),
 }
 
 /// A change of a node that no fault of Raft's model causes. A run with one is *altered*, and must be labelled as such wherever it is shown.
@@ -143,6 +145,7 @@ impl fmt::Display for SimulatedFault {
                 write!(f, "{} stays on the side of {node}", operation.short())
             }
             SimulatedFault::Alter(alteration) => alteration.fmt(f),
+            SimulatedFault::Edit(edits) => f.write_str(&crate::edits::label(edits).unwrap_or_default()),
         }
     }
 }

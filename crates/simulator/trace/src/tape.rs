@@ -257,7 +257,7 @@ impl Tape {
             TapeSegment::Down { at, starts_as } => {
                 if let Some(state) = &starts_as {
                     self.ablations
-                        .note_edits(&Node::load(state).map_err(BeginError::State)?);
+                        .note_edits(at, &Node::load(state).map_err(BeginError::State)?);
                     self.add_slots(id, at);
                 }
                 self.change_disk(id, boot, at, starts_as.as_deref());

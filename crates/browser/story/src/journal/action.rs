@@ -173,6 +173,7 @@ impl ToldAct {
                 SimulatedFault::SlowDisk(..)
                 | SimulatedFault::LostAnswers(_)
                 | SimulatedFault::Alter(_)
+                | SimulatedFault::Edit(_)
                 | SimulatedFault::Confine(..),
             ) => return None,
         })

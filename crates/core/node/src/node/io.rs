@@ -136,7 +136,7 @@ pub enum NodeInput {
     Rejoin,
     /// Nothing keeps a node whose folder was [put back](crate::put_back) from going on without a leader. It had reached this term.
     GoOnAfter(Term),
-    /// Makes a node that has just booted follow these edits. Only the simulator gives this input.
+    /// Makes a node without edits follow these. Only the simulator gives this input.
     SetEdits(Edits),
 }
 

@@ -103,6 +103,7 @@ impl World<'_> {
         };
         match *fault {
             SimulatedFault::Alter(alteration) => return self.alter(alteration),
+            SimulatedFault::Edit(ref edits) => return self.edit_all(edits),
             SimulatedFault::SlowDisk(id, takes) => {
                 self.fault_by_hand(format!("disk {}", id.0), takes.map(|_| fault.to_string()));
                 self.inherit(fault);
@@ -162,7 +163,8 @@ impl World<'_> {
             | SimulatedFault::SubmitBeside(..)
             | SimulatedFault::Call(..)
             | SimulatedFault::CallInTurn(..)
-            | SimulatedFault::Confine(..) => {}
+            | SimulatedFault::Confine(..)
+            | SimulatedFault::Edit(_) => {}
         }
     }
 

@@ -85,7 +85,7 @@ impl World<'static> {
         let scenario = Scenario {
             settings: Settings {
                 // The node on a wiped disk has none.
-                edits: tape.ablations.edits.clone(),
+                edits: tape.ablations.edits_at(now),
                 ..settings(seed, ids.len() as u8, known.flatten().next())
             },
             faults: Vec::new(),

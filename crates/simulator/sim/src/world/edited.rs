@@ -1,12 +1,16 @@
 //! What differs in a world whose nodes have edits.
 
 use node::{Node, NodeInput, NodeOutbox};
-use raft_core::Duration;
+use raft_core::{Duration, Edits};
 
 use super::World;
 use super::liveness::COMMITS_WITHIN;
+use crate::check::Violation;
 use crate::fault::bit_of;
 use crate::healthy_set::HealthySet;
+
+/// The key of the fault that labels an edited run.
+const FAULT: &str = "edits";
 
 impl World<'_> {
     /// Reports whether a line of Raft is replaced.
@@ -17,7 +21,21 @@ impl World<'_> {
     /// Replaces the checker, and labels the run in its events, so that every export has the edits.
     pub(super) fn begin_edited(&mut self) {
         (self.checker, self.conflicts) = (None, Some(Box::default()));
-        self.fault_by_hand("edits".to_owned(), trace::edits::label(&self.settings().edits));
+        self.fault_by_hand(FAULT.to_owned(), trace::edits::label(&self.settings().edits));
+    }
+
+    /// Makes the nodes of a branch follow edits from now on, unless they have some.
+    pub(super) fn edit_all(&mut self, edits: &Edits) -> Result<(), Violation> {
+        if self.is_edited() {
+            return Ok(());
+        }
+        self.scenario.to_mut().settings.edits = edits.clone();
+        self.fault_by_hand(FAULT.to_owned(), trace::edits::label(edits));
+        for position in 0..self.slots.len() {
+            self.input(position, NodeInput::SetEdits(edits.clone()))?;
+            self.record_disk(position);
+        }
+        Ok(())
     }
 
     /// Gives a node that has just booted the edits of the run.

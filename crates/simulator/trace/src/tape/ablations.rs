@@ -15,8 +15,10 @@ pub struct Ablations {
     since: BTreeMap<Rule, Instant>,
     /// The rules of the node that was seen last.
     seen: Rules,
-    /// The edits of the nodes. A run has them from its start, and so have its branches.
+    /// The edits of the nodes. A run has only one set of them.
     pub edits: Edits,
+    /// The instant from which the nodes follow them.
+    edited_since: Instant,
     /// The alterations of this run and of the runs before it, oldest first. The recorder adds them, because a replay does not show all of them.
     pub alterations: Vec<(Instant, Alteration)>,
 }
@@ -25,7 +27,7 @@ impl Ablations {
     /// Notes the rules of a node at an instant, if it runs.
     pub(super) fn observe(&mut self, at: Instant, node: Option<&Node>) {
         if let Some(node) = node {
-            self.note_edits(node);
+            self.note_edits(at, node);
         }
         if let Some(rules) = node.map(Node::rules).filter(|rules| *rules != self.seen) {
             self.seen = rules;
@@ -34,9 +36,23 @@ impl Ablations {
     }
 
     /// Notes the edits of a node. One that boots gets them only with its first input.
-    pub(super) fn note_edits(&mut self, node: &Node) {
+    pub(super) fn note_edits(&mut self, at: Instant, node: &Node) {
         if self.edits.is_empty() && !node.core().edits().is_empty() {
-            self.edits = node.core().edits().clone();
+            (self.edited_since, self.edits) = (at, node.core().edits().clone());
+        }
+    }
+
+    /// Returns the edits with their first instant, if there are any.
+    pub fn edited(&self) -> Option<(Instant, &Edits)> {
+        (!self.edits.is_empty()).then_some((self.edited_since, &self.edits))
+    }
+
+    /// Returns the edits that the nodes follow at an instant.
+    pub fn edits_at(&self, at: Instant) -> Edits {
+        if self.edited_since <= at {
+            self.edits.clone()
+        } else {
+            Edits::default()
         }
     }
 
@@ -51,7 +67,7 @@ impl Ablations {
     /// Takes over the edits, the rules that were off, and the alterations, up to the instant at which this run continues another.
     pub fn inherit(&mut self, before: &Ablations, at: Instant) {
         self.add(before.until(at));
-        self.edits = before.edits.clone();
+        (self.edited_since, self.edits) = (before.edited_since, before.edits_at(at));
         self.alterations = before.alterations_until(at).collect();
     }
 
