@@ -35,16 +35,11 @@ pub fn check(lesson: &Lesson, seed: u64) -> Result<Played, LessonError> {
         .actions()
         .iter()
         .any(|(_, action)| matches!(action, UserAction::Wipe(_)));
-    if let Some(violation) = stage
-        .moment()
-        .past
-        .violation
-        .as_ref()
-        .filter(|_| !lesson.about.is_ablated && !has_wiped)
-    {
+    let is_raft = !lesson.about.is_ablated && !lesson.about.is_edited;
+    if let Some(violation) = stage.moment().past.violation.as_ref().filter(|_| is_raft && !has_wiped) {
         return Err(LessonError::at(1, violation));
     }
-    if let Some(step) = stage.wrong_step().filter(|_| !lesson.about.is_ablated) {
+    if let Some(step) = stage.wrong_step().filter(|_| is_raft) {
         return Err(LessonError::at(1, step.to_string()));
     }
     for step in &lesson.steps {

@@ -6,6 +6,8 @@
 //! A crash, a start or a cut lets no time pass while a hold is still true. For example, a learner can crash three nodes one after the
 //! other between the answer "ok" and the end of their flushes.
 //!
+//! A goal can be a stall: the client waits for a connected majority for some time. That time runs in one piece, without a stop.
+//!
 //! After the win, the learner can still pop, until an answer proves the harm. These pops are no moves.
 
 mod position;
@@ -13,7 +15,7 @@ mod position;
 use std::collections::BTreeMap;
 
 use ftqueue::{Command, Operation};
-use page_protocol::{DareView, Harm};
+use page_protocol::{ChangeOfRaft, DarePosition, DareView, Harm};
 use raft_core::{Duration, Instant, LogIndex, Payload, Role, Rules, Term};
 use trace::{SimulatedFault, UserAction};
 
@@ -66,6 +68,7 @@ impl Turn {
 pub struct Attempt<'a> {
     step: &'a Step,
     dare: &'a Dare,
+    change: ChangeOfRaft,
     setup: Setup,
     stage: Simulation,
     judge: Judge,
@@ -80,13 +83,15 @@ pub struct Attempt<'a> {
     confirmed: Option<i64>,
     /// The numbers of the turns and of all actions at the win.
     won_after: Option<(usize, usize)>,
+    /// The conflict between nodes that has won, if the client saw no harm then.
+    conflict: Option<Harm>,
 }
 
 impl<'a> Attempt<'a> {
     /// Prepares the position of a dare.
     ///
     /// # Errors
-    /// The lesson is no dare, its script does not switch exactly one rule off, or the run contradicts a line.
+    /// The lesson is no dare, its script does not make exactly one change of Raft, or the run contradicts a line.
     pub fn new(lesson: &'a Lesson, seed: u64) -> Result<Attempt<'a>, LessonError> {
         let (step, dare) = (&lesson.steps[0], lesson.dare());
         let dare = dare.ok_or_else(|| LessonError::at(step.line, "this challenge has no line “moves:”"))?;
@@ -96,14 +101,20 @@ impl<'a> Attempt<'a> {
         };
         let mut stage = Simulation::new(&setup);
         let names = play(lesson, &mut stage)?.names;
-        if lesson.setup.rules != Rules::default() || stage.moment().rules().ablated().len() != 1 {
-            let why = "the script before a line “moves:” must switch one rule off, with “do: switch off the rule …”";
-            return Err(LessonError::at(step.line, why));
-        }
+        let (off, edits) = (stage.moment().rules().ablated(), stage.moment().edits());
+        let change = match off[..] {
+            [] if !edits.is_empty() => ChangeOfRaft::Edits(edits),
+            [rule] if edits.is_empty() && lesson.setup.rules == Rules::default() => ChangeOfRaft::Without(rule),
+            _ => {
+                let why = "the script before a line “moves:” must either have “edit:”, or switch one rule off with “do: switch off the rule …”";
+                return Err(LessonError::at(step.line, why));
+            }
+        };
         stage.mark();
         let mut attempt = Attempt {
             step,
             dare,
+            change,
             judge: Judge::new(step, &stage.moment(), names),
             began: (stage.now(), stage.actions().len()),
             setup,
@@ -113,6 +124,7 @@ impl<'a> Attempt<'a> {
             entries: BTreeMap::new(),
             confirmed: None,
             won_after: None,
+            conflict: None,
         };
         attempt.hold = attempt.holds().iter().position(|holds| *holds);
         Ok(attempt)
@@ -175,6 +187,10 @@ impl<'a> Attempt<'a> {
             if actions.is_empty() || self.move_count() >= self.dare.moves_max {
                 return false;
             }
+            // Moves can keep Raft itself from answering, so only the time after the last one counts.
+            if self.is_stalling() {
+                self.judge.restart_timing();
+            }
             // The picture of the stop must not contain the move.
             self.stage.skip_to(self.next_move_at());
             may_stay = !actions.iter().any(begins_something);
@@ -231,12 +247,14 @@ impl<'a> Attempt<'a> {
             Harm::Lost { item, .. } | Harm::Skipped { item, .. } => Some(item),
             _ => None,
         });
+        let has_stalled = self.is_won() && harm.is_none() && moment.awaits_connected_majority();
+        let position = self.hold.and_then(|_| position::of(&moment, self.began.0));
         judge.view.dare = Some(DareView {
-            rule: moment.rules().ablated()[0],
+            change: self.change.clone(),
             began: self.began.0,
             stands_at: self.stands_at(),
             prompt: self.hold.map(|hold| fill(&self.dare.holds[hold].0)),
-            position: self.hold.and_then(|_| position::of(&moment, self.began.0)),
+            position: position.or(has_stalled.then_some(DarePosition::Stalled)),
             moves_max: self.dare.moves_max,
             hints: hints.chain(judge.view.hint.clone()).collect(),
             confirmed: lost.or(self.confirmed),
@@ -248,11 +266,16 @@ impl<'a> Attempt<'a> {
         judge
     }
 
-    /// Repeats the position and the moves with all rules, and returns the first harm.
+    /// Repeats the position and the moves with Raft itself, and returns the first harm.
     pub fn harm_with_rule(&self, setup: &Setup) -> Option<Harm> {
         let mut twin = Simulation::new(setup);
         let mut actions: TimedActions = self.stage.actions().to_vec();
-        actions.retain(|(_, action)| !matches!(action, UserAction::SetRules(_)));
+        actions.retain(|(_, action)| {
+            !matches!(
+                action,
+                UserAction::SetRules(_) | UserAction::Simulate(SimulatedFault::Edit(_))
+            )
+        });
         let mut actions = actions.into_iter().peekable();
         loop {
             if let Some(&harm) = twin.moment().harms().first() {
@@ -274,6 +297,11 @@ impl<'a> Attempt<'a> {
         self.stage.now() + Duration(1)
     }
 
+    /// Reports whether the goal waits for a stall to last.
+    fn is_stalling(&self) -> bool {
+        self.judge.is_timing() && self.stage.moment().awaits_connected_majority()
+    }
+
     fn holds(&self) -> Vec<bool> {
         let moment = self.stage.moment();
         let holds = self.dare.holds.iter();
@@ -284,18 +312,26 @@ impl<'a> Attempt<'a> {
 
     /// With `may_stay`, a hold that is true already counts as the next stop.
     fn run_to_stop(&mut self, may_stay: bool) {
-        let last = self.stage.now() + TURN_MAX;
+        let (first, last) = (self.stage.now(), self.stage.now() + TURN_MAX);
         let mut were_true = Vec::from_iter(self.holds().into_iter().map(|holds| holds && !may_stay));
         let (mut state, mut changed_at) = (State::of(&self.stage.moment()), self.stage.now());
         loop {
             self.observe();
             if self.is_won() {
                 (self.hold, self.won_after) = (None, Some((self.turns.len(), self.stage.actions().len())));
+                let moment = self.stage.moment();
+                self.conflict = moment.past.conflict.filter(|_| moment.harms().is_empty());
                 return self.show_harm(AFTER_HARM);
             }
             let are_true = self.holds();
-            self.hold = (0..are_true.len()).find(|hold| are_true[*hold] && !were_true[*hold]);
-            if self.hold.is_some() || !self.stage.advance(last.min(changed_at + CALM)) {
+            let runs_on = self.is_stalling() && !(may_stay && self.stage.now() == first);
+            self.hold = (0..are_true.len()).find(|hold| are_true[*hold] && !were_true[*hold] && !runs_on);
+            let until = if runs_on {
+                Instant::NEVER
+            } else {
+                last.min(changed_at + CALM)
+            };
+            if self.hold.is_some() || !self.stage.advance(until) {
                 return;
             }
             were_true = are_true;
@@ -323,7 +359,8 @@ impl<'a> Attempt<'a> {
 
     /// Returns the harm that the stop shows, once the dare is won.
     fn harm(&self) -> Option<Harm> {
-        self.stage.moment().harms().first().copied().filter(|_| self.is_won())
+        let harm = self.stage.moment().harms().first().copied();
+        harm.or(self.conflict).filter(|_| self.is_won())
     }
 
     /// Lets the run go on for a moment, and stops at the last instant that shows harm. A pop on its way hides the harm for some time.

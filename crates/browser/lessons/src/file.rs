@@ -4,7 +4,7 @@ use std::iter::Peekable;
 use std::ops::RangeInclusive;
 
 use page_protocol::{Area, LessonKind, Level, Permission};
-use raft_core::{Feature, Features, Instant, PRIORITY_DEFAULT, PRIORITY_MAX, Rule, Rules};
+use raft_core::{Edits, Feature, Features, Instant, PRIORITY_DEFAULT, PRIORITY_MAX, Rule, Rules};
 
 use crate::lesson::{Choice, Dare, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
 use crate::lines::{self, LessonError, Line};
@@ -19,11 +19,12 @@ const MOVES_MAX: u64 = 30;
 
 const TOO_MANY_PRIORITIES: &str = "the line “priorities:” has more numbers than the lesson has nodes";
 
-const KINDS: [(&str, LessonKind); 4] = [
+const KINDS: [(&str, LessonKind); 5] = [
     ("lesson", LessonKind::Lesson),
     ("situation", LessonKind::Situation),
     ("misconception", LessonKind::Misconception),
     ("challenge", LessonKind::Challenge),
+    ("question", LessonKind::Question),
 ];
 const LEVELS: [(&str, Level); 3] = [
     ("first contact", Level::FirstContact),
@@ -77,6 +78,7 @@ impl Lesson {
             lines: lines.into_iter().peekable(),
             number: 1,
             declared: Declared::new(),
+            edit_line: None,
         };
         reader.lesson().map_err(|why| LessonError::at(reader.number, why))
     }
@@ -87,6 +89,8 @@ struct Reader {
     /// The number of the line that an error belongs to.
     number: usize,
     declared: Declared,
+    /// The number of the first line `edit:`.
+    edit_line: Option<usize>,
 }
 
 impl Reader {
@@ -98,12 +102,15 @@ impl Reader {
 
     fn lesson(&mut self) -> Result<Lesson, String> {
         let mut lesson = Lesson::default();
-        let mut sized_by = None;
+        let (mut sized_by, mut first_edits) = (None, None);
         while let Some(line) = self.next_if(|key| key != "step") {
             if matches!(line.key, "nodes" | "logs") && sized_by.replace(line.key).is_some_and(|key| key != line.key) {
                 return Err("a lesson has a line “nodes:” or a line “logs:”, not both".to_owned());
             }
-            read_head(&mut lesson, line)?;
+            match line.key {
+                "edit" => first_edits = Some((line.number, self.instruction(&line)?)),
+                _ => read_head(&mut lesson, line)?,
+            }
         }
         if lesson.about.title.is_empty() || self.lines.peek().is_none() {
             return Err("a lesson needs a line “title:” and then at least one line “step:”".to_owned());
@@ -119,6 +126,15 @@ impl Reader {
         }
         if is_challenge && !matches!(&lesson.steps[..], [step] if step.task.is_some() && lesson.run.is_none()) {
             return Err("a challenge has exactly one step, with a script and a task".to_owned());
+        }
+        lesson.steps[0].script.splice(..0, first_edits);
+        lesson.about.is_edited = self.edit_line.is_some();
+        let mut tasks = lesson.steps.iter().filter_map(|step| step.task.as_ref());
+        if let Some(task) = tasks.find(|task| lesson.about.is_edited && task.live_features.is_some()) {
+            self.number = task.text.line;
+            return Err(
+                "an edit never runs on the live cluster, so only a challenge can have “edit:” and a task".to_owned(),
+            );
         }
         let mut script = lesson.steps.iter().flat_map(|step| &step.script);
         lesson.about.is_ablated |= script.any(|(_, line)| matches!(line, Instruction::Do(it) if it.names_rule()));
@@ -158,6 +174,7 @@ impl Reader {
         let text = &line.text;
         Ok(match line.key {
             "do" => Instruction::Do(Phrase::parse(text, &[PhraseKind::Action], &self.declared)?.1),
+            "edit" => Instruction::Edit(self.edits(line)?),
             "wait" => Instruction::Wait(Condition::parse(text, &self.declared)?),
             "check" => Instruction::Check(Condition::parse(text, &self.declared)?),
             "name" => {
@@ -175,6 +192,22 @@ impl Reader {
             },
             key => return Err(misplaced(key)),
         })
+    }
+
+    /// Reads a line `edit:` together with those that follow it.
+    fn edits(&mut self, first: &Line) -> Result<Edits, String> {
+        if self.edit_line.replace(first.number).is_some() {
+            return Err("all lines “edit:” of a lesson must follow each other".to_owned());
+        }
+        let parse = |text: &str| trace::edits::parse(text).map_err(|why| format!("the edit is refused ({why})"));
+        let (mut edits, mut text) = (parse(&first.text)?, first.text.clone());
+        while let Some(line) = self.next_if(|key| key == "edit") {
+            // A line must not continue the one before. Together, they must not edit one line of Raft twice.
+            parse(&line.text)?;
+            text = [text.trim_end_matches(';'), &line.text].join(";");
+            edits = parse(&text)?;
+        }
+        Ok(edits)
     }
 
     fn name(&mut self, text: &str) -> Result<(String, Phrase), String> {

@@ -78,6 +78,16 @@ impl Judge {
         has_reached
     }
 
+    /// Reports whether the condition of the next goal is true, but has not lasted long enough yet.
+    pub(crate) fn is_timing(&self) -> bool {
+        self.holding.has_begun()
+    }
+
+    /// Lets the time for which the next goal must hold begin again.
+    pub(crate) fn restart_timing(&mut self) {
+        self.holding = Holding::default();
+    }
+
     fn meets(&mut self, demand: &Demand, moment: &Moment) -> bool {
         match demand {
             Demand::Goal(_, condition) => self.holding.is_met(condition, moment, &self.names),

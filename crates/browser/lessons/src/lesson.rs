@@ -2,7 +2,7 @@
 
 use node::protocol::AdminRequest;
 use page_protocol::{About, Area, GivenLogs, Permission};
-use raft_core::{COMPACT_AFTER_ENTRIES, Features, Instant, PRIORITY_DEFAULT, Rules};
+use raft_core::{COMPACT_AFTER_ENTRIES, Edits, Features, Instant, PRIORITY_DEFAULT, Rules};
 use trace::{SimulatedFault, UserAction};
 
 use crate::sentence::{Caption, Condition, Phrase};
@@ -95,6 +95,7 @@ pub(crate) type Script = Vec<(usize, Instruction)>;
 #[derive(Clone, Debug)]
 pub(crate) enum Instruction {
     Do(Phrase),
+    Edit(Edits),
     Wait(Condition),
     Check(Condition),
     Name(String, Phrase),

@@ -9,8 +9,8 @@ use node::Replica;
 use node::protocol::{NodeEvent, Reply};
 use page_protocol::{Earlier, Harm, Receipt, Witnesses};
 use raft_core::{
-    CommitHold, Configuration, Event, Features, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Role,
-    Rules, Standing, Term, View, VoteRefusal,
+    CommitHold, Configuration, Edits, Event, Features, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId,
+    Role, Rules, Standing, Term, View, VoteRefusal,
 };
 use trace::{CallNumber, RunEvent, RunEventKind};
 
@@ -119,6 +119,15 @@ impl<'a> Moment<'a> {
         node.map(Node::rules).unwrap_or_default()
     }
 
+    /// Returns the edits that the nodes follow.
+    pub(crate) fn edits(&self) -> Edits {
+        let mut all = self
+            .members
+            .iter()
+            .filter_map(|member| Some(member.node?.core().edits()));
+        all.find(|edits| !edits.is_empty()).cloned().unwrap_or_default()
+    }
+
     /// Returns the extensions that the nodes use.
     pub(crate) fn features(&self) -> Features {
         let node = self.furthest().or_else(|| self.members.iter().find_map(|one| one.node));
@@ -169,6 +178,24 @@ impl<'a> Moment<'a> {
     /// Reports whether the condition “the client is harmed” holds.
     pub(crate) fn harms_client(&self) -> bool {
         self.harms().into_iter().any(Harm::harms_client)
+    }
+
+    /// Reports whether the last call has no answer, although the running nodes on its side are a majority and all reach each other.
+    ///
+    /// A node that reaches only some of the others can stall Raft itself, so a side with such a node does not count.
+    pub(crate) fn awaits_connected_majority(&self) -> bool {
+        let ids = Vec::from_iter(self.members.iter().map(|one| one.id));
+        let is_cut = |from, to| self.member(from).is_some_and(|one| !one.reaches(to));
+        let is_whole_majority = |beside: &NodeId| {
+            let mut side = trace::side_of(*beside, &ids, &is_cut);
+            side.retain(|id| self.member(*id).is_some_and(Member::is_awake));
+            side.iter().all(|from| side.iter().all(|to| !is_cut(*from, *to)))
+                && self.is_majority(|one| side.contains(&one.id) && !one.is_rejoining())
+        };
+        let mut places = ids
+            .iter()
+            .filter(|id| self.past.beside.is_none_or(|beside| beside == **id));
+        self.past.calls.back().is_some_and(|call| call.ended.is_none()) && places.any(is_whole_majority)
     }
 
     /// Reports whether there is a leader, all members run, and no link is cut.
@@ -251,6 +278,8 @@ pub struct Past {
     pub(crate) violation: Option<String>,
     /// The node on whose side of a cut the last call was made, if the run is simulated.
     pub(crate) beside: Option<NodeId>,
+    /// The first two leaders of one term or different commits at one index, if the run is simulated.
+    pub(crate) conflict: Option<Harm>,
 }
 
 impl Past {

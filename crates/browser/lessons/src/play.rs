@@ -1,7 +1,8 @@
 //! Plays the script of a lesson, and lets the run answer its questions.
 
 use page_protocol::Lights;
-use raft_core::{Duration, Features, Instant, NodeId};
+use raft_core::{Duration, Edits, Features, Instant, NodeId};
+use trace::{SimulatedFault, UserAction};
 
 use crate::file::GUESS;
 use crate::lesson::{Choice, Expected, Instruction, Lesson, Script, Step};
@@ -39,6 +40,8 @@ pub struct PlayedStep {
     pub lights: Lights,
     /// The extensions that the nodes use at its end.
     pub features: Features,
+    /// The edits that they follow then.
+    pub edits: Edits,
 }
 
 /// A question, with what the run answers.
@@ -50,6 +53,8 @@ pub struct Asked {
     pub text: String,
     /// What to light meanwhile.
     pub lights: Lights,
+    /// The edits that the nodes follow at that instant.
+    pub edits: Edits,
     /// The possible answers.
     pub answers: Answers,
 }
@@ -145,6 +150,7 @@ impl<'a> Player<'a> {
         }
         played.at = self.stage.now();
         played.features = self.stage.moment().features();
+        played.edits = self.stage.moment().edits();
         self.stopped_at = Some(played.at);
         Ok(played)
     }
@@ -153,12 +159,15 @@ impl<'a> Player<'a> {
         let now = self.stage.now();
         match instruction {
             Instruction::Do(phrase) => {
-                if self.stopped_at == Some(now) {
-                    self.stage.skip_to(now + Duration(1));
-                }
+                self.leave_stop();
                 if let Value::Actions(actions) = self.value(phrase)? {
                     actions.iter().try_for_each(|action| self.stage.act(action))?;
                 }
+            }
+            Instruction::Edit(edits) => {
+                self.leave_stop();
+                self.stage
+                    .act(&UserAction::Simulate(SimulatedFault::Edit(edits.clone())))?;
             }
             Instruction::Wait(condition) => self.wait(condition, now + WAIT_MAX)?,
             Instruction::Check(condition) => self.wait(condition, now + condition.lasts)?,
@@ -175,6 +184,7 @@ impl<'a> Player<'a> {
                     at: now,
                     text: self.fill(question).map_err(|error| error.why)?,
                     lights: std::mem::take(&mut played.lights),
+                    edits: self.stage.moment().edits(),
                     answers: Answers::Instant,
                 });
                 self.stopped_at = Some(now);
@@ -188,6 +198,13 @@ impl<'a> Player<'a> {
             Instruction::LightArea(area) => played.lights.area = Some(*area),
         }
         Ok(())
+    }
+
+    fn leave_stop(&mut self) {
+        let now = self.stage.now();
+        if self.stopped_at == Some(now) {
+            self.stage.skip_to(now + Duration(1));
+        }
     }
 
     fn wait(&mut self, condition: &Condition, until: Instant) -> Result<(), String> {

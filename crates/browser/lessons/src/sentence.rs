@@ -148,6 +148,11 @@ pub struct Holding {
 }
 
 impl Holding {
+    /// Reports whether the condition was true at the last instant.
+    pub(crate) fn has_begun(&self) -> bool {
+        self.since.is_some()
+    }
+
     /// Looks at the next instant of a run. Returns whether the condition has been true for as long as it demands.
     pub fn is_met(&mut self, condition: &Condition, moment: &Moment, names: &Names) -> bool {
         self.since = condition

@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 
 use netem::LinkSettings;
 use node::Epoch;
+use node::protocol::NodeEvent;
 use node::wal::{Identity, Writer};
 use node::{Node, NodeConfig, NodeOutbox};
-use page_protocol::GivenLogs;
-use raft_core::{Config, Duration, Instant, NodeId, Options, Timing};
+use page_protocol::{Evidence, GivenLogs};
+use raft_core::{Config, Duration, Event, Instant, NodeId, Options, Timing};
 use sim::World;
 use sim::check::WrongStep;
 use sim::checked_run::CheckedRun;
 use trace::tape::{NodeSegment, TAPE_BYTES_MAX, Tape, TapeSegment};
-use trace::{SimulatedFault, UserAction};
+use trace::{RunEvent, RunEventKind, SimulatedFault, UserAction};
 
 use crate::lesson::Setup;
 use crate::moment::{Member, Moment, Past};
@@ -120,6 +121,8 @@ pub struct Simulation {
     /// For each member that has been down, the node that would have started from its disk.
     disks: BTreeMap<NodeId, Node>,
     past: Past,
+    /// The wins and commits so far.
+    evidence: Evidence,
     judged_at: Instant,
     entries_seen: u64,
     actions: TimedActions,
@@ -140,6 +143,7 @@ impl Simulation {
             checked: CheckedRun::new(&setup.members(), TAPE_BYTES_MAX),
             disks: BTreeMap::new(),
             past: Past::default(),
+            evidence: Evidence::default(),
             judged_at: Instant(0),
             entries_seen: 0,
             actions: Vec::new(),
@@ -169,8 +173,12 @@ impl Simulation {
             // Without some rule, a disk can hold an impossible state. A branch leaves such a boot out, too.
             let _ = self.checked.add_segment(node, boot, segment);
         }
+        let mut events = Vec::new();
+        while self.checked.replay_next(&mut |event| events.push(event)) {
+            events.drain(..).for_each(|event| self.note_step(&event));
+        }
+        events.iter().for_each(|event| self.note_step(event));
         let mut note = |event| self.past.note(&event);
-        while self.checked.replay_next(&mut note) {}
         self.world.take_events().for_each(&mut note);
         if at.since(self.judged_at) >= LOOK_EVERY {
             self.judged_at = at;
@@ -181,6 +189,29 @@ impl Simulation {
             self.disks
                 .extend(self.checked.tape.disk(id, at).map(|disk| (id, disk.starts_as)));
         }
+    }
+
+    /// Notes an event of the step that was replayed last.
+    fn note_step(&mut self, event: &RunEvent) {
+        self.past.note(event);
+        let RunEventKind::Reported {
+            node: id,
+            event: NodeEvent::Raft(decision),
+        } = &event.what
+        else {
+            return;
+        };
+        match (decision, self.checked.tape.node(*id)) {
+            (Event::BecameLeader { term, .. }, _) => self.evidence.note_win(event.at, *id, *term),
+            (Event::CommitAdvanced { from, to, .. }, Some(node)) => {
+                self.evidence.note_commit(event.at, node, *from, *to)
+            }
+            _ => return,
+        }
+        self.past.conflict = self
+            .past
+            .conflict
+            .or(self.evidence.found().first().map(|(_, harm)| *harm));
     }
 }
 
@@ -228,6 +259,10 @@ impl Stage for Simulation {
         self.actions.push((self.now(), action.clone()));
         if let UserAction::Simulate(SimulatedFault::Call(id, ..) | SimulatedFault::CallInTurn(id, ..)) = action {
             self.past.beside = Some(*id);
+        }
+        if *action == UserAction::Recover {
+            // Another history begins.
+            self.evidence = Evidence::default();
         }
         self.finish_instant(self.now());
         Ok(())

@@ -1,11 +1,11 @@
-//! A *dare* is a challenge in turns: one rule of Raft is off, and a visitor tries to harm their own queue. Time stands between the moves.
+//! A *dare* is a challenge in turns: one rule of Raft is off or a line is edited, and a visitor tries to harm their own queue. Time stands between the moves.
 
 use std::fmt;
 
 use raft_core::{Instant, LogIndex, Rule, Term};
 use serde::{Deserialize, Serialize};
 
-use crate::Harm;
+use crate::{ChangeOfRaft, Harm};
 
 /// The dares of the gallery from easy to hard: the rule that is off, and the name of the file.
 pub const DARES: [(Rule, &str); 5] = [
@@ -24,15 +24,15 @@ pub fn dare_without(rule: Rule) -> Option<&'static str> {
 /// Where a dare stands after the last move.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DareView {
-    /// The rule that is off.
-    pub rule: Rule,
+    /// The rule that is off, or the edits.
+    pub change: ChangeOfRaft,
     /// The instant of the prepared position. All moves come later.
     pub began: Instant,
     /// The instant at which time waits.
     pub stands_at: Instant,
     /// The text of the line `hold:` at which it waits. `None`: nothing moves any more.
     pub prompt: Option<String>,
-    /// What matters most in the cluster at that hold.
+    /// What matters most in the cluster at that hold, or the stall that has won the dare.
     pub position: Option<Position>,
     /// The most moves.
     pub moves_max: u32,
@@ -48,6 +48,21 @@ pub struct DareView {
     pub has_popped: bool,
     /// Whether the moves are those of *Show me*.
     pub is_solution: bool,
+}
+
+impl DareView {
+    /// Returns the rule that is off, unless the dare has edits.
+    pub fn rule(&self) -> Option<Rule> {
+        match self.change {
+            ChangeOfRaft::Without(rule) => Some(rule),
+            ChangeOfRaft::Edits(_) => None,
+        }
+    }
+
+    /// Reports whether the stop shows the harm or the stall that has won the dare.
+    pub fn shows_win(&self) -> bool {
+        self.harm.is_some() || self.position == Some(Position::Stalled)
+    }
 }
 
 /// A statement about the cluster at a stop. `Display` says it in English.
@@ -66,6 +81,8 @@ pub enum Position {
     NoLeader,
     /// A link is cut.
     Cut,
+    /// A majority on the client's side runs and is connected, but the last call has no answer.
+    Stalled,
 }
 
 impl fmt::Display for Position {
@@ -81,6 +98,7 @@ impl fmt::Display for Position {
             }
             Position::NoLeader => "No node leads.".to_owned(),
             Position::Cut => "The network is cut.".to_owned(),
+            Position::Stalled => "A majority runs and is connected, but you get no answer.".to_owned(),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! The messages about lessons. The recorder builds their runs and judges the learner; the page plays them and keeps the progress.
 
-use raft_core::{Features, Instant, LogIndex, NodeId};
+use raft_core::{Edits, Features, Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::{DareView, Route, RunId};
@@ -105,6 +105,8 @@ pub struct About {
     pub steps: u32,
     /// Whether a rule of Raft is switched off, from the start or later.
     pub is_ablated: bool,
+    /// Whether the script edits a line of Raft.
+    pub is_edited: bool,
 }
 
 /// The kinds of lesson files.
@@ -119,6 +121,8 @@ pub enum LessonKind {
     Misconception,
     /// A goal to reach with few actions.
     Challenge,
+    /// An edit of a line of Raft, whose effect the learner predicts.
+    Question,
 }
 
 /// How much a lesson assumes.
@@ -178,6 +182,8 @@ pub struct LessonView {
     pub lights: Lights,
     /// The extensions that the nodes use in this step.
     pub features: Features,
+    /// The edits that they follow.
+    pub edits: Edits,
     /// Whether the step has a task for the live cluster. The page then switches this cluster to `features`.
     pub is_live: bool,
     /// Whether the page shows another run or instant than the step is about.

@@ -3,6 +3,7 @@
 use raft_core::{Instant, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
+use crate::ChangeOfRaft;
 use crate::learn::{LessonFile, Lights};
 
 /// The name of a draft while it is open as a lesson.
@@ -30,6 +31,19 @@ pub enum TeachRequest {
     ReadLink(String),
     /// Asks for the run of a draft whose step at this anchor is unfinished, so that the step survives a reload.
     Pack(Draft, Anchor),
+    /// Writes a dare for a change of Raft, and reads it like a file.
+    WriteDare(OwnDare),
+}
+
+/// A dare for any change of Raft.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OwnDare {
+    /// The change.
+    pub change: ChangeOfRaft,
+    /// The size of the cluster. Less than 3 counts as 3, and more than 5 as 5.
+    pub nodes: u8,
+    /// Whether the goal is a stall, and not harm.
+    pub is_stuck: bool,
 }
 
 /// What a link to a lesson is copied as.

@@ -36,6 +36,12 @@ pub(super) const CONDITIONS: &[Form] = &[
         truth(has_lost(m, |write| write.pushes().is_some())?)
     }),
     ("the client is harmed", |m, _| truth(m.harms_client())),
+    ("harm is done", |m, _| {
+        truth(m.past.conflict.is_some() || m.past.had_two_leaders_in_a_term || !m.harms().is_empty())
+    }),
+    ("the client waits for a connected majority", |m, _| {
+        truth(m.awaits_connected_majority())
+    }),
     ("COUNT KIND STATE", |m, v| {
         truth(v[0].admits_nodes(m, &common(&v[1], &v[2])))
     }),

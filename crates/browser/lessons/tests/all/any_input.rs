@@ -7,6 +7,7 @@ use raft_core::Rule;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 
+use crate::edited::random_edits;
 use crate::files::{checked, files};
 
 const NUMBERS: [&str; 8] = [
@@ -124,6 +125,15 @@ fn random_sentences_are_read_and_played() {
         }
         if seed % 2 == 1 {
             text += "extensions: all\n";
+        }
+        if seed % 4 >= 2 {
+            let edits = random_edits(random);
+            text.extend(
+                edits
+                    .all()
+                    .iter()
+                    .map(|edit| format!("edit: {}\n", trace::edits::text(edit))),
+            );
         }
         text += "step: S\ndo: start all\ndo: create_queue 7\nafter: 0.5 s\n";
         for _ in 0..8 {

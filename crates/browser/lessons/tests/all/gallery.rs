@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use lessons::{Lesson, check, count_actions, model_solution};
+use edits::Verdict;
+use lessons::{Answers, Lesson, check, count_actions, model_solution};
 use page_protocol::{LessonKind, Level};
+use raft_core::Edits;
 
 use crate::files::{files, languages};
 
@@ -67,6 +69,62 @@ fn runs_bear_out_all_lessons() {
 #[test]
 fn runs_refute_all_misconceptions() {
     check_all(LessonKind::Misconception, 5);
+}
+
+#[test]
+fn runs_answer_all_questions() {
+    check_all(LessonKind::Question, 9);
+}
+
+/// Returns the name, the edits and the right answer of each question.
+fn questions() -> Vec<(String, Edits, String)> {
+    let question = |(name, _, lesson): (String, String, Lesson)| {
+        let asked = check(&lesson, lesson.setup.seed)
+            .unwrap()
+            .steps
+            .remove(0)
+            .asked
+            .unwrap();
+        let Answers::Choices(choices) = asked.answers else {
+            panic!("{name}")
+        };
+        let word = |text: &str| text.split(':').next().unwrap().to_owned();
+        let words = Vec::from_iter(choices.iter().map(|(text, _)| word(text)));
+        assert_eq!(words, ["Unsafe", "Stuck", "Harmless"], "{name}");
+        let right = Vec::from_iter(choices.iter().filter(|(_, reply)| reply.is_right));
+        assert!(right.len() == 1 && lesson.about.is_edited, "{name}");
+        (name, asked.edits, word(&right[0].0))
+    };
+    let all = gallery().into_iter();
+    all.filter(|(.., lesson)| lesson.about.kind == LessonKind::Question)
+        .map(question)
+        .collect()
+}
+
+#[test]
+fn the_questions_edit_different_lines_and_have_each_answer_at_least_twice() {
+    let all = questions();
+    let lines = BTreeSet::from_iter(all.iter().map(|(_, edits, _)| edits.all()[0].line().name()));
+    assert_eq!(lines.len(), all.len());
+    for answer in ["Unsafe", "Stuck", "Harmless"] {
+        assert!(
+            all.iter().filter(|(.., right)| right == answer).count() >= 2,
+            "{answer}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "takes minutes: cargo xtask test --only long"]
+fn the_answer_of_each_question_is_the_verdict_on_its_edit() {
+    for (name, edits, right) in questions() {
+        let verdict = match edits::judge(&edits, |_| true).unwrap() {
+            Verdict::Unsafe(..) => "Unsafe",
+            Verdict::Stuck(..) => "Stuck",
+            Verdict::NothingFound(..) => "Harmless",
+        };
+        assert_eq!(verdict, right, "{name}");
+    }
 }
 
 #[test]

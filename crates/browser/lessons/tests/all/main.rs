@@ -2,6 +2,7 @@
 //! all dependencies.
 
 mod any_input;
+mod edited;
 mod extensions;
 mod files;
 mod from_logs;
@@ -9,3 +10,4 @@ mod gallery;
 mod manual;
 mod meanings;
 mod mistakes;
+mod own_dares;

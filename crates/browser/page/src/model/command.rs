@@ -1,6 +1,8 @@
 //! What a person or a script can ask of the page.
 
-use page_protocol::{Bookmark, Gesture, LearnRequest, LessonFile, Question, Request, TeachRequest, ToRecorder};
+use page_protocol::{
+    Bookmark, ChangeOfRaft, Gesture, LearnRequest, LessonFile, OwnDare, Question, Request, TeachRequest, ToRecorder,
+};
 use raft_core::{NodeId, Options, Rule, Standing};
 use story::cluster::Node;
 use story::journal::QueueName;
@@ -143,6 +145,15 @@ pub enum Command {
     OpenLessonLink(String),
     /// Opens the dare without a rule.
     OpenDare(Rule),
+    /// Opens a dare with any change of Raft.
+    TryChange {
+        /// The change.
+        change: ChangeOfRaft,
+        /// The size of the cluster, from 3 to 5.
+        nodes: u8,
+        /// Whether the goal is a stall, and not harm.
+        is_stuck: bool,
+    },
     /// Opens the easiest dare that the person has not won.
     OpenNextDare {
         /// The rule of a dare that does not count.
@@ -282,6 +293,15 @@ impl Model {
             Command::OpenLesson(file, bookmark) => self.open_lesson(file, bookmark),
             Command::OpenLessonLink(base64) => self.open_lesson_link(base64),
             Command::OpenDare(rule) => self.open_dare(rule),
+            Command::TryChange {
+                change,
+                nodes,
+                is_stuck,
+            } => self.try_change(OwnDare {
+                change,
+                nodes,
+                is_stuck,
+            }),
             Command::OpenNextDare { except } => self.open_next_dare(except),
             Command::CloseLesson => self.close_lesson(),
             Command::Learn(request) => self.learn(request),

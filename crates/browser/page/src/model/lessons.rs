@@ -1,7 +1,8 @@
 //! The gallery, and the lesson or dare that is open.
 
 use page_protocol::{
-    Bookmark, DARES, DareView, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, TeachRequest, ToRecorder,
+    Bookmark, ChangeOfRaft, DARES, DareView, LearnReport, LearnRequest, LessonFile, LessonKind, LessonView, OwnDare,
+    TeachRequest, ToRecorder,
 };
 use raft_core::Rule;
 use trace::UserAction;
@@ -45,7 +46,7 @@ enum Coming {
     Named(String),
     /// Likewise, the easiest dare that the person has not won, other than the one without this rule.
     NextDare { except: Option<Rule> },
-    /// The lesson of a link, which the recorder reads.
+    /// The lesson of a link, which the recorder reads, or a dare that it writes.
     Linked,
     /// The lesson with this name, which the recorder opens.
     Opened(String),
@@ -152,7 +153,7 @@ impl Model {
         self.shows_run_of(|view| match view.about.kind {
             LessonKind::Situation => view.open_question().is_none(),
             LessonKind::Challenge => (view.task.iter()).any(|task| (task.reached as usize) < task.goals.len()),
-            LessonKind::Lesson | LessonKind::Misconception => false,
+            LessonKind::Lesson | LessonKind::Misconception | LessonKind::Question => false,
         })
     }
 
@@ -302,6 +303,14 @@ impl Model {
         }
     }
 
+    /// Opens the dare of the gallery with this change, or else one that the recorder writes. That has a link, like a teacher's lesson.
+    pub(super) fn try_change(&mut self, dare: OwnDare) {
+        match dare.change {
+            ChangeOfRaft::Without(rule) if page_protocol::dare_without(rule).is_some() => self.open_dare(rule),
+            _ => self.await_own_lesson(TeachRequest::WriteDare(dare)),
+        }
+    }
+
     /// Opens the easiest dare that the person has not won, other than the one without `except`. After all, it begins again.
     pub(super) fn open_next_dare(&mut self, except: Option<Rule>) {
         self.narration.live.teller.story.note_dare();
@@ -311,10 +320,14 @@ impl Model {
 
     /// Opens the lesson with these Base64 characters in its link.
     pub(super) fn open_lesson_link(&mut self, base64: String) {
+        self.await_own_lesson(TeachRequest::ReadLink(base64));
+    }
+
+    fn await_own_lesson(&mut self, request: TeachRequest) {
         if self.may_ask_recorder().is_ok() {
             self.lessons.coming = Some(Coming::Linked);
         }
-        self.teach(TeachRequest::ReadLink(base64));
+        self.teach(request);
     }
 
     /// Sends a request of the lesson editor to the recorder, or says why there is none.

@@ -90,7 +90,7 @@ fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_
         .flat_map(|dare| (1..=sweep::size(1, 21)).map(move |seed| (dare, seed)))
     {
         let mut tab = open(rule, seed);
-        assert_eq!((dare(&tab).rule, dare(&tab).harm), (rule, None), "{name}");
+        assert_eq!((dare(&tab).rule(), dare(&tab).harm), (Some(rule), None), "{name}");
         learn(&mut tab, LearnRequest::ShowSolution);
         let (won, told) = (dare(&tab), checked_story(&mut tab));
         assert!(won.harm.is_some() && won.is_solution, "{name}, seed {seed}");

@@ -339,6 +339,11 @@ impl Truth<'_> {
                 self.confirmed(item) > 0 && !self.nodes.iter().any(|(node, _)| node.view().log.iter().any(is_push))
             }
             Position::Unanswered { item, disks, all } => self.confirmed(item) == 0 && is_on(item, disks, all),
+            Position::Stalled => {
+                let running = Vec::from_iter(self.nodes.iter().filter(|(_, runs)| *runs).map(|(node, _)| node.view().id));
+                let reached = |from: &NodeId| running.iter().filter(|to| !self.is_cut(*from, **to)).count();
+                running.iter().any(|id| 2 * reached(id) > ids.len())
+            }
             Position::NoLeader => ids.iter().all(|id| self.leader(*id).is_none()),
             Position::Cut => (ids.iter()).any(|from| ids.iter().any(|to| self.is_cut(*from, *to))),
         });

@@ -40,6 +40,7 @@ impl Tab {
 fn a_situation_grows_from_three_nodes_to_five() {
     let mut learner = Tab::with_situation("230-three-to-five");
     let variant = Variant {
+        is_edited: false,
         features: learner.lesson.features,
         rules: learner.panel.ablation.rules,
         is_live: learner.lesson.is_live,

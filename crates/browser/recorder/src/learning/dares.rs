@@ -56,6 +56,8 @@ impl Learning {
         let turn = Turn::Move(actions);
         let refusal = if dare.harm.and_then(Harm::leader).is_some() && turn.pop().is_some() {
             return self.take_turn(recording, turn);
+        } else if judge.solved_at.is_some() && dare.harm.is_none() {
+            "The goal is reached. Undo a move, or start again."
         } else if judge.solved_at.is_some() {
             "The harm is done. Undo a move, or start again."
         } else if !is_allowed {
@@ -96,12 +98,15 @@ impl Learning {
         self.play_turns(recording, Playing::Nothing);
     }
 
-    /// Plays the solution of the file.
+    /// Plays the solution of the file, if it has one.
     pub(super) fn show_solution(&mut self, recording: &mut Recording) {
         let Some(open) = &mut self.open else { return };
         let Ok(all) = Attempt::solved(&open.lesson, open.lesson.setup.seed).map(|it| it.turns().to_vec()) else {
             return;
         };
+        if all.is_empty() {
+            return;
+        }
         let own = std::mem::replace(&mut open.turns, Turns { all, is_solution: true });
         open.earlier_turns.extend((!own.is_solution).then_some(own));
         self.play_turns(recording, Playing::All);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use lessons::{Answers, Asked, Judge, Lesson, LessonError, Played, PlayedStep, Simulation, Step, TimedActions, Turn};
 use page_protocol::{Bookmark, LIVE, LessonFile, LessonKind, LessonView, NO_ANSWER, QuestionView, ReplyView, RunId};
-use raft_core::{Duration, Instant};
+use raft_core::{Duration, Edits, Instant};
 
 /// The turns of a learner in a dare.
 #[derive(Clone, Default)]
@@ -191,6 +191,11 @@ impl OpenLesson {
             captions,
             lights: lights.clone(),
             features: live_features.unwrap_or(played.features),
+            edits: match self.open_question() {
+                _ if live_features.is_some() => Edits::default(),
+                Some(asked) => asked.edits.clone(),
+                None => played.edits.clone(),
+            },
             is_live: live_features.is_some(),
             is_elsewhere: false,
             run: self.run,

@@ -61,6 +61,10 @@ impl Learning {
                     TeachReport::Link(lesson_link::write(&lessons::file_of(&draft)), purpose),
                 );
             }
+            TeachRequest::WriteDare(dare) => {
+                let text = lessons::file_of_dare(&dare, &|english| recording.timeline.scene.translator.text(english));
+                read_own_lesson(recording, "The lesson", text);
+            }
             TeachRequest::ReadLink(link) => match lesson_link::read(&link) {
                 Ok(text) => read_own_lesson(recording, "The link", text),
                 Err(why) => recording.notify(why.to_owned()),

@@ -7,6 +7,9 @@ use page_protocol::{About, LessonKind};
 
 use crate::state::glossary::Glossary;
 
+/// The line of the file under which the questions about edits stand. It names no file.
+const QUESTIONS: &str = "change-a-line";
+
 /// The content of `texts/en/path.txt`. The default names no card, so all cards stand after it.
 #[derive(Debug, Default)]
 pub struct LearningPath {
@@ -26,6 +29,8 @@ struct Line {
 pub struct Outline {
     /// The lessons in their order.
     pub stations: Vec<Station>,
+    /// The questions about edits, in their order.
+    pub questions: Vec<String>,
     /// The cards without a place on the path, such as a teacher's own.
     pub others: Vec<String>,
 }
@@ -64,9 +69,11 @@ impl LearningPath {
             let position = names.iter().position(|name| *name == line.name)?;
             Some(names.remove(position))
         };
-        let mut stations = Vec::new();
+        let (mut stations, mut questions) = (Vec::new(), Vec::new());
         for group in self.lines.chunk_by(|_, next| !next.is_lesson) {
-            if group[0].is_lesson
+            if group[0].name == QUESTIONS {
+                questions.extend(group[1..].iter().filter_map(&mut take));
+            } else if group[0].is_lesson
                 && let Some(lesson) = take(&group[0])
             {
                 let cards = group[1..].iter().filter_map(&mut take).collect();
@@ -75,6 +82,7 @@ impl LearningPath {
         }
         Outline {
             stations,
+            questions,
             others: names,
         }
     }
@@ -112,7 +120,9 @@ impl Outline {
     pub fn after(&self, name: &str) -> Option<String> {
         let lessons: Vec<String> = self.stations.iter().map(|station| station.lesson.clone()).collect();
         let beneath = self.stations.iter().map(|station| &station.cards);
-        let mut pairs = beneath.chain([&lessons, &self.others]).flat_map(|list| list.windows(2));
+        let mut pairs = beneath
+            .chain([&lessons, &self.questions, &self.others])
+            .flat_map(|list| list.windows(2));
         pairs.find(|pair| pair[0] == name).map(|pair| pair[1].clone())
     }
 }
@@ -156,5 +166,6 @@ pub fn kind_name(about: &About) -> &'static str {
         LessonKind::Situation => "real bug",
         LessonKind::Misconception => "misconception",
         LessonKind::Challenge => "challenge",
+        LessonKind::Question => "question",
     }
 }

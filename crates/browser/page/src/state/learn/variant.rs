@@ -1,4 +1,4 @@
-//! Says which Raft the nodes of a lesson run: with which extensions, and without which rules.
+//! Says which Raft the nodes of a lesson run: with which extensions, without which rules, and whether with an edit.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -12,6 +12,8 @@ pub struct Variant {
     pub features: Features,
     /// The rules.
     pub rules: Rules,
+    /// Whether a line is edited.
+    pub is_edited: bool,
     /// Whether the nodes are those of the live cluster, whose extensions a task has set.
     pub is_live: bool,
 }
@@ -31,6 +33,7 @@ impl Display for Variant {
                 "This is not correct Raft: the nodes run without {}.",
                 titles(&missing)
             ),
+            _ if self.is_edited => f.write_str("This is not Raft itself: the nodes run with an edit."),
             _ if off.is_empty() => f.write_str("The nodes use all extensions of Raft."),
             true if is_basic => f.write_str("Until you leave this step, your cluster runs the paper's basic Raft."),
             true => write!(f, "Until you leave this step, your cluster runs without {off}."),
@@ -47,12 +50,26 @@ mod tests {
     use super::*;
 
     #[test]
+    fn edited_raft_is_not_called_the_papers_raft() {
+        for features in [Features::NONE, Features::default()] {
+            let variant = Variant {
+                features,
+                rules: Rules::default(),
+                is_edited: true,
+                is_live: false,
+            };
+            assert!(variant.to_string().starts_with("This is not Raft itself"));
+        }
+    }
+
+    #[test]
     fn raft_without_any_one_rule_is_not_called_the_papers_raft() {
         for (rule, is_live) in Rule::ALL.iter().flat_map(|rule| [(*rule, false), (*rule, true)]) {
             let with = |rules| {
                 Variant {
                     features: Features::NONE,
                     rules,
+                    is_edited: false,
                     is_live,
                 }
                 .to_string()

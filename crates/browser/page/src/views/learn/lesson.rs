@@ -2,6 +2,7 @@
 
 mod dare;
 mod double_click;
+mod edited_lines;
 mod hall;
 mod lights;
 mod opening;
@@ -62,11 +63,12 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                 {dare::progress()}
                 <p class="how lesson-features">
                     <span class="warn" data-word="ablated" hidden=lesson_flag(|view| view.is_live || !is_rule_off())>"rule off"</span>
+                    <span class="warn" hidden=lesson_flag(|view| view.edits.is_empty())>"edited"</span>
                     <span data-word="extension">{lesson_text(extensions)}</span>
                 </p>
                 <p class="lesson-tools">
                     <button data-do="lesson-restart" on:click=sending(LearnRequest::Restart)>"Start again"</button>
-                    <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere)
+                    <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere || view.about.is_edited || !view.edits.is_empty())
                         title="Start Web Workers in this very state, beside your own cluster"
                         on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Run it live"</button>
                     {share_button("lesson-link", "Copy link", LinkUse::Address)}
@@ -170,6 +172,7 @@ fn extensions(view: &LessonView) -> String {
         } else {
             model.panel().ablation.rules
         },
+        is_edited: !view.edits.is_empty(),
         is_live: view.is_live,
     };
     variant.to_string()
@@ -225,9 +228,9 @@ fn turn(by: i32) {
     }
 }
 
-/// Returns the question or task of the step, and then its captions.
+/// Returns the edits of the step, its question or task, and then its captions.
 fn parts(view: &LessonView, best: Option<&Solution>) -> Vec<Item> {
-    let mut parts = Vec::new();
+    let mut parts = Vec::from_iter(edited_lines::lines(view));
     parts.extend(view.question.iter().flat_map(question::parts));
     match view.dare() {
         Some(dare) => parts.extend(dare::parts(view, dare)),
@@ -239,6 +242,7 @@ fn parts(view: &LessonView, best: Option<&Solution>) -> Vec<Item> {
             .enumerate()
             .map(|(position, text)| paragraph(position, "caption", text)),
     );
+    parts.extend(edited_lines::offer(view));
     parts
 }
 

@@ -121,8 +121,10 @@ fn said(model: &Model) -> Said {
 fn at_stop_of_dare(model: &Model) -> Option<Said> {
     let dare = model.dare_at_stop().filter(|_| !asking::is_card_open())?;
     let goal = || (learning().lesson).with_untracked(|view| view.as_ref()?.task.as_ref()?.goals.first().cloned());
+    let is_harm = dare.shows_win();
     let text = match dare.harm {
         Some(harm) => harm.to_string(),
+        None if is_harm => dare.position?.to_string(),
         None if dare.stands_at == dare.began => goal()?,
         None => {
             let parts = dare.position.iter().map(|position| translated(&position.to_string()));
@@ -131,7 +133,7 @@ fn at_stop_of_dare(model: &Model) -> Option<Said> {
     };
     Some(Said {
         text,
-        is_harm: dare.harm.is_some(),
+        is_harm,
         ..Said::default()
     })
 }

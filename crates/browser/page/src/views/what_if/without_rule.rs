@@ -67,5 +67,5 @@ async fn moves_of_dare() -> Option<(Passage, Change)> {
     let dare = (learning().lesson).with_untracked(|view| view.as_ref()?.dare().cloned())?;
     let episodes = Episodes::of_shown_run().await.map_err(notify).ok()?;
     let passage = Passage::after(episodes.run, &episodes.all, dare.began, dare.stands_at)?;
-    Some((passage, Change::With(dare.rule)))
+    Some((passage, Change::With(dare.rule()?)))
 }

@@ -181,9 +181,12 @@ impl Monkey {
         if let Some(dare) = model.dare_at_stop() {
             let view = model.lesson().as_ref().unwrap();
             assert!(self.moves_of_dare() <= dare.moves_max as usize, "{}", self.describe());
-            assert_eq!(page_protocol::dare_without(dare.rule), Some(view.name.as_str()));
+            assert_eq!(
+                dare.rule().and_then(page_protocol::dare_without),
+                Some(view.name.as_str())
+            );
             assert!(
-                !self.is_answered() || model.shown().rules.ablated() == [dare.rule],
+                !self.is_answered() || model.shown().rules.ablated() == dare.rule().as_slice(),
                 "{}",
                 self.describe()
             );

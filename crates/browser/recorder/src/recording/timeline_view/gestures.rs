@@ -14,7 +14,7 @@ use crate::claims::Quorum;
 use crate::recording::Recording;
 
 impl Recording {
-    /// Sets the language of the timeline, its pictures and its search. All other texts stay English: the page translates them.
+    /// Sets the language of the timeline, its pictures and its search, and of the dares that the recorder writes. All other texts stay English: the page translates them.
     pub fn set_language(&mut self, catalogue: Catalogue) {
         self.timeline.scene.translator = Translator::new(catalogue);
         self.timeline.stale = true;

@@ -70,11 +70,17 @@ fn owned(names: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn every_card_stands_under_exactly_one_of_twelve_lessons() {
+fn every_card_stands_under_exactly_one_of_twelve_lessons_or_among_the_questions() {
     let site = Site::new("en");
     let outline = site.path.outline(site.names());
     assert_eq!(outline.others, owned(&[]), "add these to www/texts/en/path.txt");
-    assert_eq!(site.path.lines.len(), site.cards.len(), "a line too many");
+    assert_eq!(site.path.lines.len(), site.cards.len() + 1, "a line too many");
+    let questions = site
+        .cards
+        .iter()
+        .filter(|(_, about)| about.kind == LessonKind::Question);
+    assert!(outline.questions.iter().eq(questions.map(|(name, _)| name)));
+    assert_eq!(outline.after(&outline.questions[0]).as_ref(), outline.questions.get(1));
 
     // The lessons refer to each other in the order of their files.
     let lessons = site.cards.iter().filter(|(_, about)| about.kind == LessonKind::Lesson);
@@ -88,7 +94,7 @@ fn every_card_stands_under_exactly_one_of_twelve_lessons() {
 #[test]
 fn every_card_has_topics_and_each_key_is_in_the_glossary() {
     let site = Site::new("en");
-    for line in &site.path.lines {
+    for line in site.path.lines.iter().filter(|line| line.name != QUESTIONS) {
         assert!(!line.topics.is_empty(), "{}", line.name);
         for topic in &line.topics {
             let is_known = topic.starts_with(char::is_uppercase) || site.glossary.word(topic).is_some();
@@ -209,8 +215,8 @@ fn each_name_of_figure_2_finds_its_lesson_in_both_languages() {
 }
 
 #[test]
-fn the_rule_for_entries_of_earlier_terms_finds_its_seven_cards() {
-    let seven = [
+fn the_rule_for_entries_of_earlier_terms_finds_its_eight_cards() {
+    let eight = [
         "who-may-lead",
         "figure-8",
         "stored-but-not-committed",
@@ -218,6 +224,7 @@ fn the_rule_for_entries_of_earlier_terms_finds_its_seven_cards() {
         "ask-what-committed",
         "myth-majority-means-committed",
         "overwrite-a-majority",
+        "no-commit-past-old-entries",
     ];
     for (language, queries) in [
         ("en", ["§5.4.2", "5.4.2", "figure 8", "previous term"]),
@@ -225,7 +232,7 @@ fn the_rule_for_entries_of_earlier_terms_finds_its_seven_cards() {
     ] {
         let site = Site::new(language);
         for query in queries {
-            assert_eq!(site.search(query), seven, "{query}");
+            assert_eq!(site.search(query), eight, "{query}");
         }
     }
 }

@@ -59,6 +59,10 @@ impl Shown {
         self.among(station.map(|station| station.cards).unwrap_or_default())
     }
 
+    fn questions(self) -> Vec<String> {
+        self.among(self.outline.get().questions)
+    }
+
     fn others(self) -> Vec<String> {
         self.among(self.outline.get().others)
     }
@@ -81,7 +85,7 @@ fn search(query: &str) -> Option<Vec<String>> {
     Some(cards.into_iter().map(|card| card.name).collect())
 }
 
-/// Shows the path, and after it the cards that it does not name.
+/// Shows the path, the questions about edits, and then the cards that it does not name.
 pub(super) fn lessons(shown: Shown) -> AnyView {
     let stations = list(Box::new(move || {
         let stations = shown.outline.get().stations.into_iter().enumerate();
@@ -92,10 +96,16 @@ pub(super) fn lessons(shown: Shown) -> AnyView {
         });
         stations.collect()
     }));
+    let questions = list(Box::new(move || cards(shown.questions())));
+    let lacks_questions: Flag = Box::new(move || shown.questions().is_empty());
     let others = list(Box::new(move || cards(shown.others())));
     let lacks_others: Flag = Box::new(move || shown.others().is_empty());
     view! {
         <ol class="stations" class:searching=move || shown.is_searching()>{stations}</ol>
+        <div class="gallery-part gallery-questions" hidden=lacks_questions>
+            <h3>"Change a line of Raft: unsafe, stuck or harmless?"</h3>
+            <ul class="cards">{questions}</ul>
+        </div>
         <div class="gallery-part" hidden=lacks_others>
             <h3>"More cards"</h3>
             <ul class="cards">{others}</ul>
@@ -168,6 +178,7 @@ fn texts(Card { about, bookmark, .. }: Card) -> AnyView {
         minutes,
         paper,
         is_ablated,
+        is_edited,
         ..
     } = about.clone();
     let (kind, assumes_knowledge) = (kind_name(&about), about.level != Level::FirstContact);
@@ -189,6 +200,7 @@ fn texts(Card { about, bookmark, .. }: Card) -> AnyView {
                 <span class="card-minutes">{format!("{minutes} min")}</span>
                 <span class="card-source">{paper}</span>
                 <span class="warn" hidden=!is_ablated>"rule off"</span>
+                <span class="warn" hidden=!is_edited>"edited"</span>
                 {progress}
             </span>
             <span class="summary" data-own-text="">{summary}</span>

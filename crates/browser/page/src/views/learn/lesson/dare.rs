@@ -1,7 +1,7 @@
 //! The text and the buttons of a dare: its position, the moves so far, the choice of a timer, hints, and what follows a win.
 
 use leptos::prelude::*;
-use page_protocol::{DARES, DareView, LearnRequest, LessonView};
+use page_protocol::{DARES, DareView, LearnRequest, LessonView, dare_without};
 use raft_core::{NodeId, Role};
 use story::cluster::Node;
 use trace::UserAction;
@@ -82,7 +82,7 @@ fn move_list() -> impl IntoView {
 /// Returns the nodes whose timers a person can choose from, if time waits and no node leads.
 fn waiting_nodes(model: &Model) -> Vec<NodeId> {
     let cluster = model.shown();
-    let is_due = model.dare_at_stop().is_some_and(|dare| dare.harm.is_none())
+    let is_due = model.dare_at_stop().is_some_and(|dare| !dare.shows_win())
         && cluster.nodes().all(|node| node.role() != Some(Role::Leader));
     let running = cluster.nodes().filter(|node| is_due && Node::is_up(node));
     running.map(|node| node.id).collect()
@@ -125,7 +125,7 @@ pub(super) fn progress() -> impl IntoView {
     let done = Memo::new(|before: Option<&Vec<bool>>| {
         with_lesson(|view| match before {
             // The recorder knows of a win before the stage has shown it.
-            Some(before) if view.dare().is_some_and(|dare| dare.harm.is_some()) && !is_won(view) => before.clone(),
+            Some(before) if view.dare().is_some_and(DareView::shows_win) && !is_won(view) => before.clone(),
             _ => Vec::from_iter(DARES.map(|(_, name)| learning::bookmark(name).best.is_some())),
         })
     });
@@ -134,16 +134,17 @@ pub(super) fn progress() -> impl IntoView {
             let is_done = current(done).get(number - 1) == Some(&true);
             if is_done { "done" } else { "" }.to_owned()
         });
-        let is_open = lesson_text(move |view| pressed(view.dare().is_some_and(|dare| dare.rule == rule)));
+        let is_open = lesson_text(move |view| pressed(view.dare().is_some_and(|dare| dare.rule() == Some(rule))));
         view! { <button class=class aria-label=format!("Rule {number}") aria-current=is_open on:click=act(move || send(Command::OpenDare(rule)))></button> }
     });
     let count = text(move |_| {
         let count = current(done).into_iter().filter(|is_done| *is_done).count();
         format!("{count} of {} rules done.", DARES.len())
     });
+    let is_uncounted = || lesson_flag(|view| view.dare().and_then(|dare| dare_without(dare.rule()?)).is_none());
     view! {
         <p class="dare-progress" hidden=lesson_flag(|view| view.dare().is_none())>
-            <span class="dots">{dots.collect_view()}</span><span>{count}</span>" "<span>"This is not your own cluster."</span>
+            <span class="dots" hidden=is_uncounted()>{dots.collect_view()}</span><span hidden=is_uncounted()>{count}</span>" "<span>"This is not your own cluster."</span>
         </p>
     }
 }
@@ -167,6 +168,7 @@ pub(super) fn DareFoot() -> impl IntoView {
     let has_ended = |view: &LessonView| is_won(view) && !view.is_elsewhere;
     let can_undo = |view: &LessonView| (view.task.iter().flat_map(|task| &task.score)).any(|score| score.can_undo);
     let has_hint = |view: &LessonView| view.dare().is_some_and(|dare| shown_hints(view) < dare.hints.len());
+    let has_solution = |view: &LessonView| view.task.iter().any(|task| task.hint.is_some());
     let lacks_proof = |view: &LessonView| view.dare().and_then(|dare| dare.harm?.leader()).is_some();
     let hint = act(|| {
         let next = untrack(|| with_lesson(|view| (view.name.clone(), shown_hints(view) + 1)));
@@ -175,7 +177,7 @@ pub(super) fn DareFoot() -> impl IntoView {
     });
     let next = act(|| {
         send(Command::OpenNextDare {
-            except: untrack(|| with_lesson(|view| Some(view.dare()?.rule))),
+            except: untrack(|| with_lesson(|view| view.dare()?.rule())),
         })
     });
     view! {
@@ -187,12 +189,12 @@ pub(super) fn DareFoot() -> impl IntoView {
                 data-next="[data-do=dare-compare]" on:click=sending(LearnRequest::Undo)>"Undo"</button>
             <button data-do="dare-hint" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
                 data-next="[data-do=dare-compare]" on:click=hint>"Hint"</button>
-            <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
+            <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view) || !has_solution(view)) data-next="[data-do=dare-compare]"
                 on:click=sending(LearnRequest::ShowSolution)>"Show me"</button>
             <button data-do="dare-prove" hidden=lesson_flag(move |view| !has_ended(view) || !lacks_proof(view)) data-next="[data-do=dare-compare]"
                 on:click=act(|| send(Command::Pop))>{lesson_text(proof_label)}</button>
             <button data-do="dare-compare" class="on" aria-haspopup="dialog" hidden=lesson_flag(move |view| !has_ended(view))
-                on:click=act(|| question_views::call(|views| (views.compare_dare)()))>"The same moves with the rule"</button>
+                on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
             <button data-do="dare-link" hidden=lesson_flag(move |view| !has_ended(view))
                 on:click=act(|| question_views::call(|views| (views.copy_dare_link)()))>"Copy link"</button>
             <button data-do="dare-try" hidden=lesson_flag(move |view| !has_ended(view) || !is_solution(view)) data-next="[data-do=dare-hint]"

@@ -1,0 +1,127 @@
+//! Writes the lesson file of a dare for any change of Raft.
+//!
+//! Raft itself elects the first leader and confirms an item. The change comes only then, so each one has the same healthy start. The
+//! texts promise no win, because nobody has looked for one with the moves of a dare.
+
+use page_protocol::{ChangeOfRaft, OwnDare};
+use raft_core::{COMPACT_AFTER_ENTRIES, Features, Line, Source, Timing};
+use sim::Scenario;
+
+const TEMPLATE: &str = include_str!("own_dare.txt");
+
+/// The time of a flush on the slow disk. It is longer than a round trip, so a person can act between two answers.
+const SLOW_DISK_MS: u64 = 45;
+/// A stall lasts for so many of the longest election timeouts, but no longer than a run has room for.
+const STALL_TIMEOUTS: u64 = 10;
+const STALL_SECONDS_MAX: u64 = 60;
+/// The entries between two snapshots, if the change is about snapshots.
+const FEW_ENTRIES: u64 = 2;
+
+/// Returns the file. `translate` puts each English sentence into the learner's language.
+pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> String {
+    let nodes = dare.nodes.clamp(3, 5);
+    let (heading, mut change, is_about_snapshots) = match &dare.change {
+        ChangeOfRaft::Edits(edits) => (
+            "With your edit".to_owned(),
+            Vec::from_iter(
+                edits
+                    .all()
+                    .iter()
+                    .map(|edit| format!("edit: {}", trace::edits::text(edit))),
+            ),
+            edits.of(Line::KeepsLog).is_some(),
+        ),
+        ChangeOfRaft::Without(rule) => (
+            format!("Without the rule “{}”", trace::rules::title(*rule)),
+            vec![format!("do: switch off the rule {}", rule.name())],
+            matches!(rule.source(), Source::Compaction | Source::SnapshotSessions),
+        ),
+    };
+    if !dare.is_stuck {
+        change.push(format!("do: slow the disk of node {nodes} to {SLOW_DISK_MS} ms"));
+    }
+    let goal = if dare.is_stuck {
+        Goal::stall(stall_seconds(&dare.change))
+    } else {
+        Goal::harm(nodes)
+    };
+    let task = [
+        "Raft has elected Node 1 and confirmed 42. From now on, the nodes run with the change.",
+        &goal.task,
+        "Perhaps no moves can do that.",
+    ];
+    let snapshots = if is_about_snapshots {
+        FEW_ENTRIES
+    } else {
+        COMPACT_AFTER_ENTRIES
+    };
+    let values = [
+        ("$title", translate("Try it yourself")),
+        ("$nodes", nodes.to_string()),
+        ("$snapshots", snapshots.to_string()),
+        ("$heading", translate(&heading)),
+        ("$change", change.join("\n")),
+        ("$task", task.map(translate).join(" ")),
+        ("$goal", translate(goal.question)),
+        ("$condition", goal.condition),
+        ("$waits_for_move", translate("Time waits for your move.")),
+        ("$waits", translate("Time waits.")),
+        ("$first_hint", translate(goal.hints[0])),
+        ("$second_hint", translate(goal.hints[1])),
+        (
+            "$say",
+            translate("You have done it. What does Raft itself make of the same moves?"),
+        ),
+    ];
+    values
+        .iter()
+        .fold(TEMPLATE.to_owned(), |file, (name, value)| file.replace(name, value))
+}
+
+/// What wins a dare, in English and as a condition.
+struct Goal {
+    task: String,
+    question: &'static str,
+    condition: String,
+    hints: [&'static str; 2],
+}
+
+impl Goal {
+    fn harm(slow_node: u8) -> Goal {
+        Goal {
+            task: format!(
+                "Node {slow_node} has a slow disk. Make the cluster lose a confirmed item, give a wrong answer, elect two leaders in one term, or commit two entries at one index."
+            ),
+            question: "Your move. Can you do harm?",
+            condition: "harm is done".to_owned(),
+            hints: [
+                "Time waits at each “ok”. Look at the logs then: which disks lack your item?",
+                "Crash or cut off the nodes that have the item, and let one that lacks it stand first.",
+            ],
+        }
+    }
+
+    fn stall(seconds: u64) -> Goal {
+        Goal {
+            task: format!("Make a push wait for {seconds} s, although a majority on your side runs and is connected."),
+            question: "Your move. Can you stall a majority?",
+            condition: format!("the client waits for a connected majority for {} ms", seconds * 1_000),
+            hints: [
+                "Raft gets over the loss of any minority. Crash a follower or the leader, and then push.",
+                "Time waits at each “ok”, before the followers know of the commit. Crash the leader then, and push again.",
+            ],
+        }
+    }
+}
+
+/// Returns how long a call must wait. Slow is not stuck, so an edit that makes the timeouts longer gets more time.
+fn stall_seconds(change: &ChangeOfRaft) -> u64 {
+    let mut settings = Scenario::for_moves(3, Features::NONE, None).settings;
+    settings.timing = Timing::default();
+    if let ChangeOfRaft::Edits(edits) = change {
+        settings.edits = edits.clone();
+    }
+    (STALL_TIMEOUTS * settings.longest_timeout().0)
+        .div_ceil(1_000_000)
+        .min(STALL_SECONDS_MAX)
+}
