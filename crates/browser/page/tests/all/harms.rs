@@ -285,7 +285,7 @@ impl Truth<'_> {
     /// A branch can bring the rule back in the very instant of a step.
     fn lacks_rule(&self) -> bool {
         let before = self.recording.true_nodes(story::journal::just_before(self.at));
-        (self.nodes.iter().chain(&before)).any(|(node, _)| node.rules() != Rules::default())
+        (self.nodes.iter().chain(&before)).any(|(node, _)| !node.core().is_raft())
     }
 
     /// Reports whether a leader commits an entry at this instant, although no majority has confirmed it from a disk.
@@ -299,7 +299,13 @@ impl Truth<'_> {
         };
         // Without another rule, what a leader counts says nothing about disks or majorities.
         let rules = leader.rules();
-        let counts_disks = rules == Rules::default() || rules == Rules::without(Rule::FullMajority);
+        let counts_disks = (rules == Rules::default() || rules == Rules::without(Rule::FullMajority))
+            && leader
+                .core()
+                .edits()
+                .all()
+                .iter()
+                .all(|edit| edit.line() == raft_core::Line::CopiesNeeded);
         let view = leader.view();
         own.into_iter().any(|(.., to)| {
             let has = |voter: NodeId| match view.progress.iter().find(|known| known.id == voter) {

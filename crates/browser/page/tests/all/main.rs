@@ -10,6 +10,7 @@ mod dares;
 mod harms;
 mod monkey;
 mod node_names;
+mod own_dares;
 mod released;
 mod sharing;
 mod situations;

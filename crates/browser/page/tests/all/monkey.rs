@@ -7,6 +7,7 @@ mod calls;
 mod cases;
 mod findings;
 mod moves;
+mod own_dares;
 mod page;
 mod playing;
 mod progress;

@@ -3,7 +3,10 @@
 use node::clock::{Clock, ClockSetting};
 use page::state::panel::Panel;
 use page::state::rules::verdict::{VerdictBadge, pills};
-use page_protocol::{Answer, Cue, ExportKind, FromRecorder, LearnReport, LessonView, Question, Request, ToRecorder};
+use page_protocol::{
+    Answer, Cue, ExportKind, FromRecorder, LearnReport, LessonFile, LessonView, Question, Request, TeachReport,
+    ToRecorder,
+};
 use raft_core::{Instant, NodeId};
 use recorder::Recorder;
 use story::cluster::Cluster;
@@ -25,6 +28,8 @@ pub(crate) struct Tab {
     pub(crate) story: Option<Vec<u8>>,
     /// The last cue of a lesson.
     pub(crate) cue: Option<Cue>,
+    /// The last lesson that the recorder has read or written, with its link.
+    pub(crate) read: Option<(LessonFile, Option<String>)>,
     /// All notices so far.
     pub(crate) notices: Vec<String>,
     answer: Option<Answer>,
@@ -48,6 +53,7 @@ impl Tab {
             shown: None,
             story: None,
             cue: None,
+            read: None,
             notices: Vec::new(),
             answer: None,
         }
@@ -90,6 +96,7 @@ impl Tab {
                     self.shown = shown.map(|shown| Cluster::at(*shown, &Cluster::new(LIVE_NODES)));
                 }
                 Some(FromRecorder::Learn(LearnReport::Cue(cue))) => self.cue = Some(cue),
+                Some(FromRecorder::Teach(TeachReport::Read(file, link))) => self.read = Some((file, link)),
                 Some(FromRecorder::Story(story)) => self.story = Some(story),
                 Some(FromRecorder::Notice(text)) => self.notices.push(text),
                 Some(FromRecorder::Answer { answer, .. }) => self.answer = Some(answer),

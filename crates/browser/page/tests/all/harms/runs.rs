@@ -17,6 +17,7 @@ use translation::{Catalogue, Translator};
 
 use super::{Screen, false_claims};
 use crate::dares::{dare, open, play};
+use crate::own_dares;
 use crate::sharing::story;
 use crate::story::Dice;
 use crate::tab::Tab;
@@ -197,6 +198,32 @@ fn each_claim_of_a_dare_is_true_after_random_moves() {
         }
     }
     review.end("Lost Surplus Skipped Twice TwoCommits Divided Confirmed Unanswered NoLeader Cut");
+}
+
+#[test]
+fn each_claim_of_a_dare_with_an_edit_is_true_after_random_moves() {
+    let mut review = Review::new();
+    for seed in 0..sweep::size(10, 150) {
+        let (edit, is_stuck, moves) = own_dares::WINS[seed as usize % 5];
+        let (chance, mut dice, mut plan) = (seed / 5 % 4, Dice::new(seed), moves.split(", "));
+        let nodes = if chance < 3 { 3 } else { 5 };
+        let (mut tab, mut made) = (own_dares::open(own_dares::edited(edit), nodes, is_stuck), Vec::new());
+        while made.len() < 9 && !dare(&tab).shows_win() {
+            let planned = (dice.below(4) >= chance).then(|| plan.next()).flatten();
+            made.push(planned.map_or_else(|| random_move(&mut dice, nodes.into()), str::to_owned));
+            play(&mut tab, &[made.last().unwrap()]);
+            let (context, badge) = (
+                format!("seed {seed}, {edit}, {made:?}"),
+                VerdictClaim::of(&tab.panel.verdict),
+            );
+            assert_eq!(dare(&tab).shows_win(), tab.lesson.bookmark.best.is_some(), "{context}");
+            // In a dare for harm, the verdict's harm and the win come together.
+            let has_harm = matches!(badge, VerdictClaim::Harm(..));
+            assert!(is_stuck || has_harm == dare(&tab).shows_win(), "{context}: {badge:?}");
+            review.judge(&mut tab, &context);
+        }
+    }
+    review.end("Lost Confirmed Stalled");
 }
 
 #[test]

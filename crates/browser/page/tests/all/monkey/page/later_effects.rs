@@ -1,7 +1,7 @@
 //! Carries out the effects of the model's later parts.
 
 use node::clock::Clock;
-use page::model::{Input, LaterEffect, LaterInput, Room};
+use page::model::{Command, Input, LaterEffect, LaterInput, Room};
 use page::state::learn::progress;
 use page_protocol::FromRecorder;
 
@@ -40,6 +40,10 @@ impl Page {
                     .map(|file| (file.clone(), self.site.bookmark(&file.name)));
                 self.answer(Port::Files, LaterInput::Lessons(Some(files.collect())));
             }
+            LaterEffect::OpenAtBookmark(file) => {
+                let bookmark = self.site.bookmark(&file.name);
+                self.of_this_task.push_back(Command::OpenLesson(file, bookmark).into());
+            }
             LaterEffect::StoreDraft(text) => self.site.draft = Some(text),
             LaterEffect::ReadAddress => {
                 let address = self.history.current().clone();
@@ -59,7 +63,6 @@ impl Page {
             LaterEffect::EndRecorder
             | LaterEffect::DeleteCluster(_)
             | LaterEffect::OpenCluster { .. }
-            | LaterEffect::OpenAtBookmark(_)
             | LaterEffect::OpenRunOfAddress => {
                 unreachable!("no test asks for {effect:?}")
             }
