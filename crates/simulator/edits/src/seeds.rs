@@ -35,12 +35,3 @@ pub(crate) fn run_of(seed: u64, edits: &Edits) -> Scenario {
     scenario.settings.checks_liveness = true;
     scenario
 }
-
-/// Returns the faults of a run, as the end of the sentence "A majority gets nothing done …".
-pub(crate) fn condition_of(scenario: &Scenario) -> String {
-    let faults = Vec::from_iter(scenario.faults.iter().map(|fault| fault.what.to_string()));
-    if faults.is_empty() {
-        return "in some runs without a fault".to_owned();
-    }
-    format!("after these faults: {}", faults.join("; "))
-}

@@ -168,11 +168,11 @@ impl Cost {
     }
 
     /// Carries out a run, and adds what it takes up to the end of its calls.
-    pub(crate) fn add_run(&mut self, scenario: &Scenario) -> RunOutcome {
+    pub(crate) fn add_run(&mut self, scenario: &Scenario, goes_on: &mut dyn FnMut() -> bool) -> RunOutcome {
         let (end, mut open) = (Instant(scenario.settings.duration.0), Vec::new());
         let outcome = sim::run_observed(
             scenario,
-            |_| true,
+            |_| goes_on(),
             |event| match event.what {
                 _ if event.at > end => {}
                 RunEventKind::Reported {

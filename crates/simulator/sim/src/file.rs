@@ -17,7 +17,9 @@ use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The latest version of the format. This build writes each run in the oldest version from 7 on that can hold it.
-pub const VERSION: u8 = 12;
+pub const VERSION: u8 = 13;
+/// The last version without [`Move::Call`] and the later moves. Only edited runs go on to harm, and the check of liveness takes its whole time.
+const VERSION_WITHOUT_CALLS: u8 = 12;
 /// The last version without edits. A run in the next has some, and its founders do not stand early.
 const VERSION_WITHOUT_EDITS: u8 = 11;
 /// The last version in which founders do not stand before they know that they are new. The next has the same fields.
@@ -85,9 +87,17 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     let checks = (settings.histories, settings.checks_liveness, settings.revision);
     let without_moves = (scenario, extensions, hosts, checks);
     let names_disks = settings.histories == Histories::NamedWithDisks;
-    let (version, body) = if !settings.edits.is_empty() {
+    let is_new = |(_, next): &(Instant, Move)| matches!(next, Move::Call(..) | Move::Retry(..) | Move::SetVoters(..));
+    let (version, body) = if scenario.moves.iter().any(is_new) || settings.runs_to_harm || settings.timeouts_spared > 0
+    {
+        let ending = (settings.runs_to_harm, settings.timeouts_spared, settings.founders_stand);
         (
             VERSION,
+            postcard::to_allocvec(&(without_moves, &scenario.moves, &settings.edits, ending)),
+        )
+    } else if !settings.edits.is_empty() {
+        (
+            VERSION_WITHOUT_CALLS,
             postcard::to_allocvec(&(without_moves, &scenario.moves, &settings.edits)),
         )
     } else if scenario.moves.is_empty() && !names_disks && !settings.founders_stand {
@@ -164,11 +174,15 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
         true => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
         false => (Edits::default(), rest),
     };
+    let (ending, rest) = match *version > VERSION_WITHOUT_CALLS {
+        true => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
+        false => ((false, 0, *version == VERSION_WITHOUT_EDITS), rest),
+    };
     scenario.moves = moves;
     let settings = &mut scenario.settings;
     settings.edits = edits;
     (settings.histories, settings.checks_liveness, settings.revision) = checks;
-    settings.founders_stand = *version == VERSION_WITHOUT_EDITS;
+    (settings.runs_to_harm, settings.timeouts_spared, settings.founders_stand) = ending;
     (settings.wipes, settings.lost_disk, settings.connections_close) = hosts;
     (settings.features, settings.priorities, settings.spares) = extensions;
     if !rest.is_empty() {
@@ -183,9 +197,11 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
 /// Checks that an edited run has only what its checks can judge. Links without any delay would let an edit stop the time.
 fn check_edited(scenario: &Scenario) -> Result<(), FileError> {
     let settings = &scenario.settings;
-    let is_plain = settings.features == Features::NONE && settings.histories == Histories::One && settings.delay_us > 0;
+    let has_one_history = settings.histories == Histories::One && !settings.founders_stand;
+    let is_plain = settings.features == Features::NONE && has_one_history && settings.delay_us > 0;
     let keeps_data = |fault: &Fault| !matches!(fault.what.profile().class, Class::Data | Class::Admin);
-    let is_basic = |(_, next): &(Instant, Move)| !matches!(next, Move::Wipe(_) | Move::Change(..));
+    let is_basic =
+        |(_, next): &(Instant, Move)| !matches!(next, Move::Wipe(_) | Move::Change(..) | Move::SetVoters(..));
     if settings.edits.is_empty()
         || (is_plain && scenario.faults.iter().all(keeps_data) && scenario.moves.iter().all(is_basic))
     {
@@ -249,6 +265,7 @@ fn check(scenario: &Scenario) -> Result<(), FileError> {
         settings.delay_us.max(settings.jitter_us) <= netem::DELAY_US_MAX,
         "the delay of links is out of range",
     )?;
+    sound(settings.commits_within() > 0, "a majority gets no time to commit")?;
     let longest = timing.heartbeat.max(timing.election_min).max(timing.election_max);
     sound(longest.0 <= ELECTION_US_MAX, "its timers are out of range")?;
     timing.check().map_err(FileError::Timing)?;

@@ -54,11 +54,11 @@ pub use fault::{Fault, FaultSpec};
 pub use fault_kind::{FaultKind, FaultKinds};
 pub use healthy_set::HealthySet;
 pub use leader_time::LeaderTime;
-pub use moves::{MOVES_MAX, Move, SLOW_TIMING};
+pub use moves::{MOVES_MAX, Move, QueueCall, SLOW_TIMING};
 pub use run::{
     Progress, RunOutcome, run, run_observed, run_observed_async, run_recorded, run_recorded_async, run_up_to,
     run_with_changes, run_with_other_seed, run_with_states,
 };
 pub use scenario::Scenario;
-pub use settings::{Histories, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings, Wipes};
+pub use settings::{COMMITS_WITHIN, Histories, Priorities, RATE_MAX, SECONDS_MAX, ScenarioOptions, Settings, Wipes};
 pub use world::{SentWrite, World};

@@ -1,5 +1,6 @@
 //! The end of a run that was found or constructed: single moves, each at its instant. Nothing else happens between them.
 
+use ftqueue::{Label, Operation, QueueId, Read, Write};
 use raft_core::{Duration, EmptyDisk, LogIndex, NodeId, Rules, Standing, Timing};
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +58,38 @@ pub enum Move {
     },
     /// A node crashes, loses its unfinished writes, and stays down until a [`Move::Restart`].
     Crash(NodeId),
+    /// The client with this number begins a call at a node, unless it still waits for an earlier one.
+    Call(u16, NodeId, QueueCall),
+    /// The client with this number sends its unanswered call again, to this node.
+    Retry(u16, NodeId),
+    /// A node is asked to make these nodes the only members, all of them voters. Node 1 has the lowest bit.
+    SetVoters(NodeId, u16),
+}
+
+/// What a client asks of the first queue in a [`Move::Call`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum QueueCall {
+    /// Creates it.
+    Create,
+    /// Pushes this item.
+    Push(i64),
+    /// Pops an item.
+    Pop,
+    /// Reads its size.
+    Size,
+}
+
+impl QueueCall {
+    /// Returns the operation.
+    pub fn operation(self) -> Operation {
+        let qid = QueueId(1);
+        match self {
+            QueueCall::Create => Operation::Write(Write::CreateQueue { label: Label(1) }),
+            QueueCall::Push(item) => Operation::Write(Write::Push { qid, item }),
+            QueueCall::Pop => Operation::Write(Write::Pop { qid }),
+            QueueCall::Size => Operation::Read(Read::Qsize { qid }),
+        }
+    }
 }
 
 impl Move {
@@ -70,6 +103,9 @@ impl Move {
             | Move::Restart(node)
             | Move::Crash(node)
             | Move::Wipe(node)
+            | Move::Call(_, node, _)
+            | Move::Retry(_, node)
+            | Move::SetVoters(node, _)
             | Move::Propose(node, _) => vec![node],
             Move::Deliver {
                 from: one, to: other, ..

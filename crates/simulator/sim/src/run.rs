@@ -235,6 +235,9 @@ fn carry_out_with<'a>(
 
 /// Returns the direct check that a run has failed. In an ablated run, only those of the extensions count.
 fn failed_direct_check(world: &World<'_>) -> Option<Violation> {
+    if world.runs_to_harm() {
+        return None;
+    }
     let StepChecker {
         first, first_direct, ..
     } = &world.step_checker;
@@ -362,13 +365,14 @@ async fn phases<'a>(
         return Ok(());
     }
     outcome.converged = Some(agrees);
-    if agrees && drain(world, &mut progress).await? {
-        return Ok(finish(world, outcome)?);
-    }
-    if world.is_edited() {
+    let is_drained = agrees && drain(world, &mut progress).await?;
+    if world.runs_to_harm() {
         // A majority has committed, so a node that stays behind is neither harm nor a stall.
-        outcome.converged = Some(false);
+        outcome.converged = Some(is_drained);
         return Ok(judge(world, outcome)?);
+    }
+    if is_drained {
+        return Ok(finish(world, outcome)?);
     }
     outcome.convergence_unjudged = world.why_stalled();
     if outcome.convergence_unjudged.is_some() {
@@ -396,6 +400,9 @@ fn settle_answers(world: &mut World<'_>) -> Result<(), Violation> {
 
 /// Returns the time that a cluster gets to agree. Slow timers and slow disks extend it.
 fn converges_within(settings: &Settings) -> Duration {
+    if settings.timeouts_spared > 0 {
+        return Duration(settings.commits_within() * settings.timing.election_max.0);
+    }
     let elections = ELECTIONS_MAX.saturating_mul(settings.timing.election_max.0);
     let flushes = FLUSHES_MAX.saturating_mul(settings.flush_us.1);
     CONVERGES_WITHIN.max(Duration(elections.saturating_add(flushes)))

@@ -21,6 +21,9 @@ const CLIENTS_MAX: u64 = 48;
 /// The longest phase with faults, in seconds of virtual time.
 pub const SECONDS_MAX: u32 = 24 * 60 * 60;
 
+/// The time that a healthy majority gets for a commit, in the longest election timeouts.
+pub const COMMITS_WITHIN: u8 = 30;
+
 /// The random stream of everything that concerns the extensions, so that they do not change what a seed draws otherwise.
 const EXTENSIONS_STREAM: u64 = 3;
 
@@ -118,6 +121,13 @@ pub struct Settings {
     /// The lines of Raft that are replaced. The checks of such a run let it go on until it does harm or stalls.
     #[serde(skip)]
     pub edits: Edits,
+    /// Whether the run goes on after a wrong step, until it does harm. An edited run always does.
+    #[serde(skip)]
+    pub runs_to_harm: bool,
+    /// By how many election timeouts the check of liveness ends before [`COMMITS_WITHIN`]. Above 0, the repaired cluster gets no more time
+    /// to agree, either. That shortens the run of a stall that is already known. In any other run, it can take slow for stuck.
+    #[serde(skip)]
+    pub timeouts_spared: u8,
 }
 
 /// How founders boot, and what keeps their histories apart.
@@ -251,6 +261,8 @@ impl Settings {
             checks_liveness: !faults.is_empty(),
             revision: Revision::default(),
             edits: Edits::default(),
+            runs_to_harm: false,
+            timeouts_spared: 0,
         }
     }
 
@@ -271,6 +283,11 @@ impl Settings {
         let [shortest, longest] = [self.timing.election_min, self.timing.election_max].map(|it| it.0 / 1_000);
         let edited = (shortest..=longest).map(|drawn| edit.decide(&[drawn, shortest, longest]));
         Duration::from_millis(edited.max().unwrap_or(0).min(EDITED_TIMEOUT_MS_MAX)).max(self.timing.election_max)
+    }
+
+    /// Returns the time that a healthy majority gets for a commit, in the longest election timeouts.
+    pub fn commits_within(&self) -> u64 {
+        u64::from(COMMITS_WITHIN.saturating_sub(self.timeouts_spared))
     }
 
     /// Returns the number of nodes that found the cluster.

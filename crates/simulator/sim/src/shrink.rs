@@ -60,15 +60,24 @@ impl Shrunk {
 ///
 /// Tries at most `tries_max` runs. Calls `more` before each, with the best result so far; the search ends when it
 /// returns false.
-pub fn shrink(
+pub fn shrink(scenario: &Scenario, violation: &Violation, tries_max: u32, more: impl FnMut(&Shrunk) -> bool) -> Shrunk {
+    let is_same = |found: &Violation| found.identity() == violation.identity();
+    let violation_of = |smaller: &Scenario| run(smaller, |_| true).violation.filter(is_same);
+    shrink_while(scenario, violation, tries_max, violation_of, more)
+}
+
+/// Reduces a run like [`shrink()`], as long as `violation_of` finds a violation in it that the caller wants.
+pub fn shrink_while(
     scenario: &Scenario,
     violation: &Violation,
     tries_max: u32,
+    mut violation_of: impl FnMut(&Scenario) -> Option<Violation>,
     mut more: impl FnMut(&Shrunk) -> bool,
 ) -> Shrunk {
     let mut search = Search {
         best: Shrunk::nothing_yet(scenario, violation),
         tries_max,
+        violation_of: &mut violation_of,
         more: &mut more,
     };
     loop {
@@ -88,6 +97,7 @@ pub fn shrink(
 struct Search<'a> {
     best: Shrunk,
     tries_max: u32,
+    violation_of: &'a mut dyn FnMut(&Scenario) -> Option<Violation>,
     more: &'a mut dyn FnMut(&Shrunk) -> bool,
 }
 
@@ -102,13 +112,13 @@ impl Search<'_> {
             return false;
         }
         self.best.tries += 1;
-        match run(&smaller, |_| true).violation {
-            Some(violation) if violation.identity() == self.best.violation.identity() => {
+        match (self.violation_of)(&smaller) {
+            Some(violation) => {
                 (self.best.scenario, self.best.violation) = (smaller, violation);
                 self.best.smaller += 1;
                 true
             }
-            _ => false,
+            None => false,
         }
     }
 
@@ -149,13 +159,7 @@ impl Search<'_> {
     }
 
     fn fewer_nodes(&mut self) {
-        // The verdict on an edit is about three nodes or more.
-        let fewest = if self.best.scenario.settings.edits.is_empty() {
-            1
-        } else {
-            3
-        };
-        while self.best.scenario.settings.nodes > fewest {
+        while self.best.scenario.settings.nodes > 1 {
             let mut smaller = self.best.scenario.clone();
             smaller.settings.nodes -= 1;
             let last = NodeId(smaller.settings.nodes);

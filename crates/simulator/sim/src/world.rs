@@ -167,7 +167,7 @@ pub struct World<'a> {
     faults_by_hand: Faults,
     /// Checks each touched node after every event. `None` in a branch, where the recorder checks the run.
     checker: Option<Checker>,
-    /// Takes the place of `checker` in an edited scenario.
+    /// Takes the place of `checker` in an edited scenario, and outlasts it in any other that runs to harm.
     conflicts: Option<Box<Conflicts>>,
     /// `None` if the run can have only one history.
     history_watch: Option<Box<histories::HistoryWatch>>,
@@ -245,6 +245,7 @@ impl<'a> World<'a> {
             checker.expect_old_snapshots();
         }
         world.reported = watched.then(Vec::new);
+        world.conflicts = scenario.settings.runs_to_harm.then(Box::default);
         if world.is_edited() {
             world.begin_edited();
         }
@@ -392,7 +393,7 @@ impl<'a> World<'a> {
     /// Returns the number of terms that had a leader, or 0 without a checker.
     pub(crate) fn elections(&self) -> u64 {
         let edited = self.conflicts.as_deref().map(Conflicts::elections);
-        self.checker.as_ref().map(Checker::elections).or(edited).unwrap_or(0)
+        edited.or(self.checker.as_ref().map(Checker::elections)).unwrap_or(0)
     }
 
     /// Returns a hash of everything that happened: every node input with its time, and everything that nodes wrote and

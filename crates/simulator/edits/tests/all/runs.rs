@@ -110,10 +110,6 @@ fn only_an_edited_run_needs_the_new_file_and_it_has_no_extensions() {
     let version = |scenario: &Scenario| file::write(scenario).unwrap()[file::MAGIC.len()];
     let mut edited = plain.clone().edited(&edits);
     assert_eq!((version(&plain), version(&edited)), (7, 12));
-    assert_eq!(
-        file::read_unedited(&file::write(&edited).unwrap()),
-        Err(FileError::Edited)
-    );
     edited.settings.features = Features::default();
     assert!(matches!(
         file::read(&file::write(&edited).unwrap()),

@@ -91,7 +91,7 @@ pub struct Identity {
 impl Violation {
     /// Creates the violation that the calling check has found.
     #[track_caller]
-    pub(crate) fn new(guarantee: Guarantee, at: Instant, node: Option<NodeId>, detail: String) -> Violation {
+    pub fn new(guarantee: Guarantee, at: Instant, node: Option<NodeId>, detail: String) -> Violation {
         Violation {
             guarantee,
             at,

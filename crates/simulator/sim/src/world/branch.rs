@@ -208,6 +208,8 @@ fn settings(seed: u64, nodes: u8, node: Option<&Node>) -> Settings {
         checks_liveness: false,
         revision: Revision::default(),
         edits: node.map(|node| node.core().edits().clone()).unwrap_or_default(),
+        runs_to_harm: false,
+        timeouts_spared: 0,
     }
 }
 

@@ -1,10 +1,9 @@
-//! What differs in a world whose nodes have edits.
+//! What differs in a world whose nodes have edits, or that runs on to harm for another reason.
 
 use node::{Node, NodeInput, NodeOutbox};
 use raft_core::{Duration, Edits};
 
 use super::World;
-use super::liveness::COMMITS_WITHIN;
 use crate::check::Violation;
 use crate::fault::bit_of;
 use crate::healthy_set::HealthySet;
@@ -16,6 +15,25 @@ impl World<'_> {
     /// Reports whether a line of Raft is replaced.
     pub(crate) fn is_edited(&self) -> bool {
         !self.settings().edits.is_empty()
+    }
+
+    /// Reports whether only harm and stalls end the run.
+    pub(crate) fn runs_to_harm(&self) -> bool {
+        self.conflicts.is_some()
+    }
+
+    /// Reports whether a run that goes on to harm has had its wrong step. Nothing tells then which loss of data the cluster must bear.
+    pub(super) fn is_past_wrong_step(&self) -> bool {
+        self.settings().runs_to_harm && self.checker.is_none()
+    }
+
+    /// Passes on what the checker has found, unless the run goes on to harm. Then the checker ends, because it relies on what it has checked.
+    pub(super) fn end_or_go_on(&mut self, checked: Result<(), Violation>) -> Result<(), Violation> {
+        if checked.is_err() && self.runs_to_harm() {
+            self.checker = None;
+            return Ok(());
+        }
+        checked
     }
 
     /// Replaces the checker, and labels the run in its events, so that every export has the edits.
@@ -62,6 +80,6 @@ impl World<'_> {
         let longest_log = self.nodes().map(|node| node.view().last_index().0).max().unwrap_or(0);
         let for_entry =
             settings.timing.heartbeat.0 + 2 * (settings.delay_us + settings.jitter_us) + settings.flush_us.1;
-        Duration(COMMITS_WITHIN * settings.longest_timeout().0 + 2 * longest_log * for_entry)
+        Duration(settings.commits_within() * settings.longest_timeout().0 + 2 * longest_log * for_entry)
     }
 }

@@ -184,7 +184,7 @@ impl<'a> World<'a> {
             .unwrap_or(position)
     }
 
-    fn handle_event(&mut self, event: Event) -> Result<(), Violation> {
+    pub(super) fn handle_event(&mut self, event: Event) -> Result<(), Violation> {
         match event {
             Event::Frame { from, to, bytes, by } => {
                 if self.slots[position(to)].node.is_none() || self.is_cut_for_good(from, to) {

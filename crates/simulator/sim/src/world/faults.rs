@@ -194,6 +194,14 @@ impl World<'_> {
     /// if it cannot begin now.
     fn with_target(&self, what: FaultSpec) -> Option<FaultSpec> {
         match what {
+            FaultSpec::Wipe { .. }
+            | FaultSpec::Rejoin { .. }
+            | FaultSpec::NewIdentity { .. }
+            | FaultSpec::FlipAcknowledged { .. }
+                if self.is_past_wrong_step() =>
+            {
+                None
+            }
             // Only the page rolls back, and it has only one history.
             FaultSpec::GoBack { .. } if self.checkpoint.is_some() || self.history_watch.is_some() => None,
             FaultSpec::LeaderCrash { tail } => self.leader().map(|node| FaultSpec::Crash { node, tail }),

@@ -3,7 +3,6 @@
 use node::Node;
 use raft_core::{Duration, Features, Instant, NodeId, Role, STRETCH_TENTHS_MIN, Term};
 
-use super::liveness::COMMITS_WITHIN;
 use super::{World, link_position, position};
 use crate::check::{Guarantee, Violation, Voters};
 use crate::leader_time::LeaderTime;
@@ -133,7 +132,7 @@ impl World<'_> {
         self.leader_due = (settings.features != Features::NONE).then(|| LeaderDue {
             at: over + Duration(ELECTS_WITHIN * timeout_us),
             latest: match settings.checks_liveness {
-                true => over + Duration(COMMITS_WITHIN * settings.timing.election_max.0),
+                true => over + Duration(settings.commits_within() * settings.timing.election_max.0),
                 false => Instant::NEVER,
             },
             timeout: Duration(timeout_us),

@@ -13,8 +13,6 @@ use crate::fault::{Class, FaultSpec, bit_of};
 use crate::hash;
 use crate::healthy_set::HealthySet;
 
-/// The deadline for a commit, in the longest configured election timeouts.
-pub(super) const COMMITS_WITHIN: u64 = 30;
 /// The request with which the world asks leaders for a commit.
 pub(super) const PROBE: RequestId = RequestId((FAULTS_NUMBER as u64) << 40 | u32::MAX as u64);
 /// The time after which a leader is asked again, if it has refused.
@@ -60,7 +58,7 @@ impl World<'_> {
         } else {
             (
                 self.draw_healthy_set(),
-                Duration(COMMITS_WITHIN * self.settings().timing.election_max.0),
+                Duration(self.settings().commits_within() * self.settings().timing.election_max.0),
             )
         };
         let Some(healthy) = healthy.filter(|_| self.timers_too_short().is_none()) else {
@@ -84,7 +82,8 @@ impl World<'_> {
             return Ok(None);
         }
         let detail = format!(
-            "a healthy majority has committed nothing in {COMMITS_WITHIN} election timeouts; {healthy}; {}",
+            "a healthy majority has committed nothing in {} election timeouts; {healthy}; {}",
+            self.settings().commits_within(),
             self.describe_nodes()
         );
         Err(self.violation(Guarantee::CommitsInTime, detail))

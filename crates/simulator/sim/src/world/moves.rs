@@ -1,5 +1,7 @@
 //! Carries out the [`Move`]s with which a scenario ends.
 
+mod calls;
+
 use std::collections::BTreeMap;
 
 use ftqueue::Command;
@@ -7,11 +9,12 @@ use netem::Fate;
 use node::codec;
 use node::protocol::{AdminRequest, Request, RequestId};
 use node::{NodeConfig, NodeInput};
-use raft_core::{Change, EmptyDisk, Instant, LogIndex, Message, NodeId, Rules, STRETCH_TENTHS_MIN};
+use raft_core::{Change, EmptyDisk, Instant, LogIndex, Message, NodeId, Rules, STRETCH_TENTHS_MIN, Standing};
 use trace::UserAction;
 
 use super::{DIRECT_NUMBER, World, position};
 use crate::check::Violation;
+use crate::fault::bit_of;
 use crate::moves::{Move, SLOW_TIMING};
 
 /// The network after a [`Move::TakeOver`]: it holds every message until a move delivers it.
@@ -21,6 +24,10 @@ pub(super) struct HeldFrames {
     sent: BTreeMap<(NodeId, NodeId), Vec<Vec<u8>>>,
     /// When the coming moves first deliver a message, by its sender, receiver and number.
     arrivals: BTreeMap<(NodeId, NodeId, u32), Instant>,
+    /// Whether a move has been a call.
+    has_calls: bool,
+    /// The first conflict between nodes since then.
+    conflict: Option<Violation>,
 }
 
 impl HeldFrames {
@@ -61,8 +68,9 @@ impl World<'_> {
             self.now = at;
             self.events += 1;
             self.carry_out_move(next, &moves[number + 1..])?;
+            self.serve_clients()?;
         }
-        Ok(())
+        self.judge_calls()
     }
 
     /// Makes one more move, after those of the scenario and at the instant of the last.
@@ -71,7 +79,8 @@ impl World<'_> {
     /// A checker found a violation.
     pub fn make_move(&mut self, next: Move) -> Result<(), Violation> {
         self.events += 1;
-        self.carry_out_move(next, &[])
+        self.carry_out_move(next, &[])?;
+        self.serve_clients()
     }
 
     /// Makes one more move at a later instant.
@@ -139,6 +148,25 @@ impl World<'_> {
                 let request = RequestId(u64::from(DIRECT_NUMBER) << 40 | self.events);
                 let body = Request::OpenSession { nonce };
                 self.input(position(node), NodeInput::Request { request, body })
+            }
+            Move::Call(client, node, call) => {
+                self.ask(client, node, Some(call));
+                Ok(())
+            }
+            Move::Retry(client, node) => {
+                self.ask(client, node, None);
+                Ok(())
+            }
+            Move::SetVoters(node, voters) => {
+                let goal = |id| match voters & bit_of(id) {
+                    0 => (id, Standing::Outside),
+                    _ => (id, Standing::Voter),
+                };
+                let change = Change {
+                    goals: self.ids().into_iter().map(goal).collect(),
+                    addresses: Vec::new(),
+                };
+                self.request_now(node, AdminRequest::ChangeMembers(change)).map(drop)
             }
             Move::Transfer(node, to) => self
                 .request_now(node, AdminRequest::TransferLeadership(Some(to)))

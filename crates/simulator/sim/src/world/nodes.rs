@@ -53,7 +53,8 @@ impl World<'_> {
                 self.outbox = Some(outbox);
                 if !self.slots[position].disk.is_damaged() {
                     let refused = |checker: &mut Checker| checker.refused_to_boot(self.now, id, &error.to_string());
-                    return self.checker.as_mut().map_or(Ok(()), refused);
+                    let checked = self.checker.as_mut().map_or(Ok(()), refused);
+                    return self.end_or_go_on(checked);
                 }
                 // It refuses to start with a damaged log, as it must. The member is lost.
                 self.mark_lost(position);
@@ -100,12 +101,13 @@ impl World<'_> {
         node.take_events(&mut self.node_events);
         self.report_events(id);
         if let Some(checker) = &mut self.checker {
-            if is_cut {
-                checker.booted_after_cut(self.now, &node)?;
+            let checked = if is_cut {
+                checker.booted_after_cut(self.now, &node)
             } else {
-                checker.booted(self.now, &node)?;
-            }
-            self.step_checker.started(self.now, checker, &node);
+                checker.booted(self.now, &node)
+            };
+            let checked = checked.map(|()| self.step_checker.started(self.now, checker, &node));
+            self.end_or_go_on(checked)?;
         }
         self.collect_commits();
         self.slots[position].node = Some(node);
@@ -185,7 +187,8 @@ impl World<'_> {
             self.coverage.note(FaultKind::LateFlush);
         }
         if let Some(checker) = &mut self.checker {
-            checker.flushed(self.now, id, flush.write)?;
+            let checked = checker.flushed(self.now, id, flush.write);
+            self.end_or_go_on(checked)?;
         }
         self.input(
             position,
@@ -231,15 +234,18 @@ impl World<'_> {
     /// Checks a node's last step, and counts what the extensions of Raft did in it.
     fn check_step(&mut self, position: usize, wrote: Option<WriteId>) -> Result<(), Violation> {
         self.watch_step(position)?;
-        let slot = &mut self.slots[position];
-        if let (Some(node), Some(conflicts)) = (&slot.node, &mut self.conflicts) {
-            return conflicts.check_step(self.now, (&node.view(), &self.node_events), &mut self.history_checker);
+        if let (Some(node), Some(conflicts)) = (&self.slots[position].node, &mut self.conflicts) {
+            let checked = conflicts.check_step(self.now, (&node.view(), &self.node_events), &mut self.history_checker);
+            checked.or_else(|conflict| self.note_conflict(conflict))?;
         }
+        let slot = &mut self.slots[position];
         let (Some(node), Some(checker)) = (&slot.node, &mut self.checker) else {
             return Ok(());
         };
         let view = node.view();
-        checker.check_step(self.now, &view, &self.node_events, wrote)?;
+        if let Err(violation) = checker.check_step(self.now, &view, &self.node_events, wrote) {
+            return self.end_or_go_on(Err(violation));
+        }
         self.step_checker
             .stepped(self.now, checker, (node, &view), &self.node_events);
         for (_, reported) in &self.node_events {
@@ -270,7 +276,9 @@ impl World<'_> {
             return;
         };
         for (index, command) in checker.take_commands() {
-            self.history_checker.committed(index, &command);
+            if self.conflicts.is_none() {
+                self.history_checker.committed(index, &command);
+            }
             self.coverage.committed();
         }
     }

@@ -15,7 +15,7 @@ use raft_core::{Duration, EmptyDisk, LogIndex, NodeId};
 use trace::RunEventKind;
 
 use super::{Event, SEED_STRIDE, World};
-use crate::check::{Checker, HistoryChecker, Violation};
+use crate::check::{Checker, Conflicts, HistoryChecker, Violation};
 use crate::checked_run::as_found;
 use crate::disk::{SimulatedDisk, UnflushedTail};
 use crate::fault::FaultSpec;
@@ -31,6 +31,7 @@ pub(super) struct Checkpoint {
     fault: usize,
     slots: Vec<NodeCheckpoint>,
     checker: Option<Checker>,
+    conflicts: Option<Box<Conflicts>>,
     history_checker: HistoryChecker,
 }
 
@@ -59,6 +60,7 @@ impl World<'_> {
             fault,
             slots: slots.collect(),
             checker: self.checker.clone(),
+            conflicts: self.conflicts.clone(),
             history_checker: self
                 .history_checker
                 .clone_into_spare(std::mem::take(&mut self.spare_calls)),
@@ -94,10 +96,11 @@ impl World<'_> {
         let Checkpoint {
             slots,
             checker,
+            conflicts,
             history_checker,
             ..
         } = *checkpoint;
-        self.checker = checker;
+        (self.checker, self.conflicts) = (checker, conflicts);
         self.cancel_admin();
         // Nodes that were added since then had no data.
         for slot in &mut self.slots[slots.len()..] {

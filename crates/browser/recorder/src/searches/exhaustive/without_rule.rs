@@ -17,7 +17,7 @@ const TABLE: &str = include_str!("known_runs.txt");
 pub fn verdict_without(rule: Rule, goes_on: impl FnMut(edits::Effort<'_>) -> bool) -> Option<edits::Verdict> {
     let known = TABLE.lines().filter_map(KnownRun::read).find(|run| run.rule == rule);
     let known = known.map_or_else(|| sim::ablations::ordinary(rule, 0), |run| run.scenario());
-    edits::judge_without(&known, goes_on)
+    edits::judge_without(rule, &known, goes_on)
 }
 
 /// Returns the shortest run that violates a guarantee without a rule, if the search of all states reaches one. Otherwise it reduces
