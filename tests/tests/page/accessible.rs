@@ -5,6 +5,7 @@ use tests::{Page, drive, eventually};
 
 use crate::learning::says;
 use crate::opening::recorder_is_there;
+use crate::rules::unfold;
 use crate::simple_layout::first_screen;
 use crate::slow_motion::set_pace;
 use crate::time::{look, now_us, presses};
@@ -83,6 +84,14 @@ fn nothing_serious_is_found_in_any_mode() {
             page.click("[data-do=lesson-next]");
             says(page, ".answers", "Node 2");
             well("a question");
+            unfold(page, "copies_needed");
+            page.type_into("#rule-field", " +");
+            says(page, "#rule-mistake", "A value must follow");
+            well("the rules");
+            page.click(".rule-chips button");
+            page.click("[data-do=find-out]");
+            says(page, "#story .change-answer", "Unsafe.");
+            well("a verdict");
         });
     }
 }

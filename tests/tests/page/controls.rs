@@ -89,7 +89,6 @@ fn names_that_others_rely_on(page: &Page) {
         "Remove",
         "Make leader",
         "Make learner",
-        "Rules",
         "Download state",
         "Download activity log",
         "Its last entry"

@@ -4,6 +4,7 @@ use serde_json::json;
 use tests::{Page, Site, drive, drive_site, wait_until};
 
 use crate::opening::recorder_is_there;
+use crate::rules::unfold;
 use crate::time::{presses, says};
 
 const ESCAPE: &str = "\u{e00c}";
@@ -46,6 +47,11 @@ fn a_visit_in_german_meets_no_english_text() {
         says(page, "note", "no leader");
         shows(page, ".notes", "s: no leader");
         presses(page, "now");
+
+        unfold(page, "copies_needed");
+        page.type_into("#rule-field", " + votes");
+        shows(page, "#rule-mistake", "Meintest du „voters“?");
+        page.click("[data-do=close-rules]");
 
         page.click_named("Hilfe");
         shows(page, "#help-dialog", "Was du siehst");

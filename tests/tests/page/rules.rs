@@ -1,10 +1,21 @@
-//! Rules of Raft that a person switches off.
+//! The sheet *Rules*: lines that a person edits, and rules that a person switches off.
 
-use tests::{drive, eventually, wait_until};
+use tests::{Page, drive, eventually, wait_until};
 
 use crate::fitting::covers_no_control;
 use crate::learning::says;
 use crate::time::{look, now_us, past};
+
+/// Opens the sheet, and unfolds the row of a line or of a switch.
+pub(crate) fn unfold(page: &Page, name: &str) {
+    page.click(".top [data-do=rules]");
+    page.click(&format!("[data-rule={name}] > button"));
+}
+
+fn switch_off(page: &Page, rule: &str) {
+    unfold(page, rule);
+    page.click("[data-do=switch-rule]");
+}
 
 #[test]
 fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule() {
@@ -24,21 +35,7 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
                 .contains("commit index decreases only when it restarts"),
             "{guarantees}"
         );
-        page.click("[data-do=rules]");
-        says(".rules-list", "wait for the flush");
-        page.type_into("#rules-dialog [type=search]", "prevote");
-        page.click("[data-extension=pre_vote]");
-        assert!(!page.text(".rules-list").contains("flush"));
-        page.click("[data-do=apply-rules]");
-        assert_eq!(page.eval("return (await ftqueue.status()).features.pre_vote"), false);
-        assert_eq!(
-            page.eval("return document.querySelector('.top > .ablated').hidden"),
-            true
-        );
-
-        page.click("[data-do=rules]");
-        page.click(".rules-list [name=wait_for_fsync]");
-        page.click("[data-do=apply-rules]");
+        switch_off(page, "wait_for_fsync");
         says(".runs", "rule off");
         assert_eq!(page.text(".top > .ablated"), "rule off");
         page.resize(1440, 900);
@@ -48,16 +45,13 @@ fn real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule()
         says(".missing-rule", "The rule “wait for the flush”");
         wait_until(30.0, "the instant of the violation", || !past(page).is_null());
 
-        page.click(".missing-rule [data-do=what-if]");
-        // The offers push the tools down while they arrive.
-        crate::time::presses(page, "with-and-without");
-        says(".comparison", "the lower run keeps all guarantees");
+        page.click(".missing-rule [data-do=same-moves]");
+        says("#side-by-side[open]", "wait for the flush");
+        page.click("[data-do=pair-close]");
 
         page.click("[data-do=now]");
         says(".mode", "Live");
-        page.click("[data-do=rules]");
-        page.click(".rules-list [name=full_majority]");
-        page.click("[data-do=apply-rules]");
+        switch_off(page, "full_majority");
         page.counts_within(30.0, "1 needed");
         let halved = now_us(page) + 200_000;
         wait_until(10.0, "a later instant", || now_us(page) > halved);
@@ -73,12 +67,7 @@ fn the_page_names_and_shows_the_first_step_that_breaks_a_rule() {
     drive("?nodes=3", |page| {
         let leader = page.leader_within(30.0);
         says(page, ".verdicts", "safe");
-        page.click("[data-do=rules]");
-        wait_until(30.0, "the list of rules", || {
-            page.eval("return !!document.querySelector('[name=pre_vote_keeps_term]')") == true
-        });
-        page.click(".rules-list [name=pre_vote_keeps_term]");
-        page.click("[data-do=apply-rules]");
+        switch_off(page, "pre_vote_keeps_term");
         says(page, ".runs", "rule off");
         page.crash(leader);
         says(page, ".missing-rule", "breaks the rule “keep the term in a pre-vote”");

@@ -3,6 +3,7 @@
 use tests::{Page, drive, wait_until};
 
 use crate::learning::says;
+use crate::rules::unfold;
 use crate::time::{now_us, past, recorded_leader};
 
 const SEARCH: &str = "[data-do='search future']";
@@ -100,7 +101,7 @@ fn the_curve_of_an_election_has_a_rise_and_can_be_cancelled() {
 }
 
 #[test]
-fn a_rule_opens_its_shortest_or_reduced_run_and_a_goal_is_impossible_within_bounds() {
+fn a_switch_opens_its_run_or_is_stopped_and_a_goal_is_impossible_within_bounds() {
     drive("?nodes=1", |page| {
         page.leader_within(30.0);
         watch_workers(page);
@@ -113,20 +114,22 @@ fn a_rule_opens_its_shortest_or_reduced_run_and_a_goal_is_impossible_within_boun
         page.eval("[...document.querySelectorAll('#future button')].find(it => it.textContent == 'Cancel')?.click()");
         assert_eq!(workers(page), 0);
 
-        page.click("[data-do=rules]");
-        page.click("[data-breaks=only_acceptance_confirms]");
-        says(page, ".rules-list", "Reducing a random run");
-        page.click("[data-breaks=only_acceptance_confirms]");
+        unfold(page, "retry_index");
+        page.click(".rule-chips button");
+        page.click("[data-do=find-out]");
+        says(page, ".change-progress", "Trying");
+        page.click("[data-do=stop-verdict]");
+        says(page, ".change-progress", "The search was stopped.");
         assert_eq!(workers(page), 0);
 
-        page.click("[data-breaks=persist_vote]");
-        says(page, ".how-found", "This is the shortest run");
-        says(page, ".verdicts", "Recovered Whole");
-
-        page.click("[data-do=rules]");
-        page.click("[data-breaks=keep_last_voter]");
-        says(page, ".how-found", "This is a reduced run");
-        says(page, ".verdicts", "Elects in Time");
+        page.click("[data-do=close-rules]");
+        page.click(".top [data-do=rules]");
+        page.type_into("#rules [type=search]", "vote disk");
+        page.click("[data-rule=persist_vote] > button");
+        assert!(!page.text(".switches").contains("flush"));
+        page.click("[data-do=find-out]");
+        says(page, "#story .change-answer", "Unsafe.");
+        says(page, ".top > .ablated", "rule off");
         assert_eq!(workers(page), 0);
     });
 }

@@ -51,7 +51,7 @@ pub(crate) fn flaws(page: &Page) -> Vec<String> {
          {VISIBLE}
          const flaws = [];
          const touch = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > a.height / 3;
-         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .card-body, .gallery, .results, .run-calls')
+         const scrolls = (it) => it.element.closest('.story-log, .timeline-body, .lesson-body, .card-body, .rule-rows, .rules > .change-verdict, .gallery, .results, .run-calls')
            || it.lines[0].bottom > (it.element.closest('.log-rows')?.getBoundingClientRect().bottom ?? Infinity);
          const fixed = texts.filter((it) => !scrolls(it));
          for (const it of texts) if (parseFloat(getComputedStyle(it.element).fontSize) < (it.element.closest('.sentence') ? 20 : 14)) flaws.push(`small: ${{it.text}}`);

@@ -1,54 +1,33 @@
-//! The messages between the page and a Worker that searches all states of a small cluster.
+//! The messages between the page and a Worker that searches all states of a small cluster, or finds the verdict on a change.
 
-use raft_core::{Instant, Rule};
 use serde::{Deserialize, Serialize};
 
-use crate::FutureQuestion;
-use trace::Guarantee;
+use crate::{ChangeOfRaft, ChangeVerdict, FutureQuestion, VerdictProgress};
 
 /// The work of one Worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExhaustiveJob {
-    /// Finds a short run that violates a guarantee without this rule. The result is a [`BrokenRun`].
-    Without(Rule),
+    /// Finds out what a change does. The result is a [`ChangeVerdict`].
+    Judge(ChangeOfRaft),
     /// Decides whether the goal can follow the state of a [`super::FutureStart`]. The result is a [`Possibility`].
     Future(FutureQuestion),
 }
 
-/// A message of that Worker. Each but [`ExhaustiveReport::Working`] is its last.
+/// A message of that Worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExhaustiveReport {
-    /// The work goes on.
-    Working(Effort),
-    /// The result of [`ExhaustiveJob::Without`].
-    Broken(BrokenRun),
+    /// The search for a future goes on. It has visited so many states.
+    Visited(u32),
+    /// The search for a verdict goes on.
+    Judging(VerdictProgress),
+    /// It has found a stall, and goes on to look for harm.
+    Stalled(ChangeVerdict),
+    /// The result of [`ExhaustiveJob::Judge`].
+    Judged(ChangeVerdict),
     /// The result of [`ExhaustiveJob::Future`].
     Decided(Possibility),
     /// The job has no result, for this reason.
     Failed(String),
-}
-
-/// How far a Worker has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Effort {
-    /// It has visited so many states.
-    Visited(u32),
-    /// It reduces a run.
-    Reduced {
-        /// The number of smaller runs that it has tried.
-        tries: u32,
-        /// The size of the smallest one with the violation.
-        size: RunSize,
-    },
-}
-
-/// The size of a simulated run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RunSize {
-    /// The number of faults.
-    pub faults: u32,
-    /// The number of operations.
-    pub operations: u32,
 }
 
 /// What a search has covered. Each number is the most that a run may have.
@@ -72,40 +51,6 @@ pub struct SearchBounds {
     pub wipes: u8,
     /// The changes of the members.
     pub changes: u8,
-}
-
-/// A run that violates a guarantee, because a rule is off.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BrokenRun {
-    /// The rule.
-    pub rule: Rule,
-    /// The name of the guarantee, as the simulator's checkers have found it.
-    pub guarantee: Guarantee,
-    /// The instant of the violation.
-    pub at: Instant,
-    /// How the run was found.
-    pub way: Way,
-    /// The scenario, for [`super::ToRecorder::OpenFile`].
-    pub file: Vec<u8>,
-}
-
-/// How a [`BrokenRun`] was found.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Way {
-    /// No run within these bounds violates a guarantee in fewer steps.
-    Shortest {
-        /// The bounds.
-        bounds: SearchBounds,
-        /// A sentence for each step.
-        steps: Vec<String>,
-    },
-    /// It is what remains of a random run. A shorter one may exist.
-    Reduced {
-        /// The size of the random run.
-        from: RunSize,
-        /// Its own size.
-        to: RunSize,
-    },
 }
 
 /// Whether a goal can follow an instant.

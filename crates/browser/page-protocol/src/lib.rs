@@ -6,13 +6,14 @@
 mod change;
 mod dare;
 mod decision;
+mod election;
 mod exhaustive;
 mod future;
 mod given_logs;
 mod harm;
 mod in_general;
 mod learn;
-mod paper;
+mod line_uses;
 mod request;
 mod route;
 mod runs;
@@ -29,13 +30,14 @@ use serde::{Deserialize, Serialize};
 pub use self::change::*;
 pub use self::dare::{DARES, DareView, Position as DarePosition, dare_without};
 pub use self::decision::*;
+pub use self::election::ElectionAccount;
 pub use self::exhaustive::*;
 pub use self::future::*;
 pub use self::given_logs::*;
 pub use self::harm::{Check, Earlier, Evidence, Finding, Harm, Receipt, Witnesses, restates_rule, violation_text};
 pub use self::in_general::{EventCard, InGeneral};
 pub use self::learn::*;
-pub use self::paper::{ElectionAccount, Lighting, LineUse, PaperRequest, PaperView};
+pub use self::line_uses::{LineUses, UsesRequest};
 pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
 pub use self::route::{Advance, Position, Route};
 pub use self::runs::*;
@@ -287,8 +289,8 @@ pub enum FromRecorder {
         /// The instant and the states from which a new cluster continues; `None` if its nodes start from their disks.
         states: Option<(Instant, Vec<Resumed>)>,
     },
-    /// The lines of the paper at the shown instant.
-    Paper(PaperView),
+    /// The uses of the line that the page follows.
+    Uses(LineUses),
     /// Why the other nodes did not win an election.
     Election(ElectionAccount),
     /// A report for the lesson editor.

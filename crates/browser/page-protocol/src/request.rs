@@ -4,7 +4,7 @@ use node::protocol::{MessageAction, MessageId, Recorded};
 use raft_core::{Instant, NodeId, Rules};
 use serde::{Deserialize, Serialize};
 
-use crate::{LogsRun, PaperRequest, RunId, ViewRequest};
+use crate::{LogsRun, RunId, UsesRequest, ViewRequest};
 
 /// A person's request about the runs or the shown instant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -73,8 +73,8 @@ pub enum Request {
     SaveState(NodeId),
     /// Saves a node's activity, one line for each event.
     SaveActivity(NodeId),
-    /// Follows the lines of the paper, or goes to a use of one.
-    Paper(PaperRequest),
+    /// Follows a line of Raft, or goes to a use of it.
+    Uses(UsesRequest),
     /// Explains the election of this node while it leads at the shown instant; `None` ends that.
     ExplainElection(Option<NodeId>),
     /// Recovers the live cluster without a question, if it needs that and exactly these nodes run.

@@ -86,7 +86,7 @@ impl Recorder {
         let mut more = self.files.continue_opening(recording)
             | recording.live_mut().work(steps_max)
             | self.tools.work(recording, &mut self.files)
-            | recording.read_for_paper()
+            | recording.read_uses()
             | recording.continue_story()
             | recording.replay_undone_run(steps_max);
         // Work that a person waits for comes first.
@@ -102,7 +102,7 @@ impl Recorder {
     /// Reports whether a person waits for long work, such as opening a file.
     pub fn is_busy(&self) -> bool {
         self.recording.has_waiting_question()
-            || self.recording.paper.is_awaited()
+            || self.recording.followed.is_awaited()
             || self.recording.is_telling()
             || self.tools.is_busy()
             || self.files.is_busy()
@@ -129,7 +129,7 @@ impl Recorder {
             exporting: files.export_progress(),
             is_saved: files.is_saved_for_next_visit(recording, tools.untouched_lesson_start(recording)),
         });
-        recording.send_paper(wall_ms, was_stale);
+        recording.send_uses(wall_ms, was_stale);
         recording.send_election();
         self.answer_waiting_questions();
         if !self.recording.is_incomplete() {
@@ -319,7 +319,7 @@ impl Recorder {
                 None => self.recording.look(Some(at)),
             },
             Request::Step { later } => self.recording.step(later),
-            Request::Paper(request) => self.recording.handle_paper_request(request),
+            Request::Uses(request) => self.recording.handle_uses_request(request),
             Request::ExplainElection(leader) => self.recording.follow_election(leader),
             Request::SendStories(are_wanted) => self.recording.send_stories(are_wanted),
             Request::Advance(advance) => self.recording.advance(advance),

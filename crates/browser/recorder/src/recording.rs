@@ -10,10 +10,9 @@ mod elections;
 mod empty_starts;
 pub(crate) mod format;
 mod gaps;
+mod line_uses;
 pub(crate) mod lineage;
 mod members;
-mod paper;
-mod paper_tab;
 mod pending_instant;
 mod pending_question;
 mod retention;
@@ -94,7 +93,7 @@ pub struct Recording {
     violation_watch: ablation::ViolationWatch,
     pending: pending_instant::Pending,
     questions: pending_question::PendingQuestions,
-    pub(crate) paper: paper_tab::PaperTab,
+    pub(crate) followed: line_uses::FollowedLine,
     election: elections::Explained,
     stories: stories::Stories,
     /// Whether files are opened and created in small steps: see [`Recording::work_in_steps`].
@@ -129,7 +128,7 @@ impl Recording {
             violation_watch: ablation::ViolationWatch::default(),
             pending: pending_instant::Pending::default(),
             questions: pending_question::PendingQuestions::default(),
-            paper: paper_tab::PaperTab::default(),
+            followed: line_uses::FollowedLine::default(),
             election: elections::Explained::default(),
             stories: stories::Stories::default(),
 

@@ -1,4 +1,4 @@
-//! Cuts the functions out of the core that the page's cards and its tab *Paper* show, so that they are always those of this build.
+//! Cuts the functions out of the core that the page's cards show, so that they are always those of this build.
 //!
 //! Each excerpt has a head, `= line | file | function | number of its first line`. Each of its lines follows after one character:
 //! `>` if the line carries out the rule, otherwise `|`.
@@ -86,8 +86,6 @@ fn indentation(line: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
     use crate::workspace::Workspace;
 
@@ -119,25 +117,14 @@ mod tests {
     }
 
     #[test]
-    fn each_line_of_the_paper_has_a_function_with_a_marked_part() {
+    fn each_row_of_the_list_has_a_function_with_a_marked_part() {
         let www = Workspace::find().unwrap().root.join("www");
         let excerpts = format!("\n{}", cut_all(&www).unwrap());
-        let paper = read(&www.join("texts/en/paper.txt")).unwrap();
-        let rules = paper.lines().filter(|row| row.starts_with(char::is_alphabetic));
-        let names: BTreeSet<&str> = rules.map(|row| row.split_once(':').unwrap().0).collect();
         let list = read(&www.join(FILE)).unwrap();
         let rows: Vec<&str> = list
             .lines()
             .filter(|row| row.starts_with(char::is_alphabetic))
             .collect();
-        let of_paper = list
-            .split("# Only cards")
-            .next()
-            .unwrap()
-            .lines()
-            .filter(|row| rows.contains(row));
-        let listed: BTreeSet<&str> = of_paper.map(|row| row.split_once(" |").unwrap().0).collect();
-        assert_eq!(listed, names, "www/{FILE} is out of date");
         let excerpts: Vec<&str> = excerpts.split("\n= ").skip(1).collect();
         assert_eq!(excerpts.len(), rows.len(), "a function of www/{FILE} is gone");
         for (row, excerpt) in rows.iter().zip(excerpts) {

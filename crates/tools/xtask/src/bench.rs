@@ -37,7 +37,7 @@ pub fn bench(workspace: &Workspace) -> Result<()> {
         FTQ_VARIABLE,
         speed::compile_this_commit(workspace)?.display().to_string(),
     )];
-    for tests in ["latency::", "bench::", "sizes::", "large_logs::"] {
+    for tests in ["latency::", "bench::", "sizes::", "large_logs::", "edits::"] {
         measure(workspace, engine, &site, tests, &ftq)?;
     }
     Ok(())

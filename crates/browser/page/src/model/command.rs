@@ -18,7 +18,7 @@ use super::load::LoadCommand;
 use super::player::PlayerCommand;
 use super::questions::QuestionCommand;
 use super::scripts::ScriptCall;
-use super::searches::SearchCommand;
+use super::searches::{RulesCommand, SearchCommand};
 use super::why::WhyCommand;
 use crate::state::folds::{Part, Unfolded};
 use crate::state::inside::selection::{Selection, SideTab};
@@ -317,7 +317,7 @@ impl Model {
                 self.layout.side_tab = SideTab::Story;
             }
             Command::ShowTab(tab) => self.layout.side_tab = tab,
-            Command::OpenRules(_) => self.layout.side_tab = SideTab::Paper,
+            Command::OpenRules(edits) => self.open_rules(edits),
             Command::SetUnfolded(unfolded) => self.set_unfolded(unfolded),
             Command::Unfold(part) => self.set_unfolded(self.unfolded().with(part, true)),
             Command::Fold(part) => self.set_unfolded(self.unfolded().with(part, false)),
@@ -391,6 +391,12 @@ impl From<WhyCommand> for Command {
 impl From<SearchCommand> for Command {
     fn from(command: SearchCommand) -> Command {
         Command::Question(QuestionCommand::Search(command))
+    }
+}
+
+impl From<RulesCommand> for Command {
+    fn from(command: RulesCommand) -> Command {
+        Command::Question(QuestionCommand::Rules(command))
     }
 }
 

@@ -55,10 +55,6 @@ impl Model {
 
     /// Unfolds these parts, and folds the others.
     pub(super) fn set_unfolded(&mut self, unfolded: Unfolded) {
-        // Without the tabs, nothing would lead back from this one.
-        if !unfolded.has(Part::Tools) && self.layout.side_tab == SideTab::Paper {
-            self.layout.side_tab = SideTab::Story;
-        }
         self.layout.unfolded = unfolded;
     }
 

@@ -1,10 +1,10 @@
-//! Connects the parts that are fetched last, with the views for questions: *Why?*, the searches and *Set up logs*.
+//! Connects the parts that are fetched last, with the views for questions: *Why?*, the searches, *Rules* and *Set up logs*.
 //!
 //! As with [`super::later`], the other parts reach them only through pointers.
 
 use super::Model;
 use super::given_logs::LogsCommand;
-use super::searches::SearchCommand;
+use super::searches::{RulesCommand, SearchCommand};
 use super::why::WhyCommand;
 
 /// A command that needs these parts. It does nothing before [`Model::load_question_parts`].
@@ -14,6 +14,8 @@ pub enum QuestionCommand {
     Why(WhyCommand),
     /// For the searches.
     Search(SearchCommand),
+    /// For the sheet *Rules*.
+    Rules(RulesCommand),
     /// For *Set up logs*.
     Logs(LogsCommand),
 }
@@ -28,7 +30,7 @@ pub(super) struct QuestionParts {
 }
 
 impl Model {
-    /// Adds *Why?*, the searches and *Set up logs*. Call this after [`Model::load_later_parts`].
+    /// Adds *Why?*, the searches, *Rules* and *Set up logs*. Call this after [`Model::load_later_parts`].
     pub fn load_question_parts(&mut self) {
         self.questions = Some(QuestionParts {
             carry_out: Model::carry_out_question,
@@ -36,6 +38,7 @@ impl Model {
             follow: |model| {
                 model.follow_why();
                 model.follow_outcomes();
+                model.follow_rules();
             },
         });
         self.follow_questions();
@@ -51,6 +54,7 @@ impl Model {
         match command {
             QuestionCommand::Why(command) => self.command_why(command),
             QuestionCommand::Search(command) => self.command_search(command),
+            QuestionCommand::Rules(command) => self.command_rules(command),
             QuestionCommand::Logs(command) => self.command_logs(command),
         }
     }

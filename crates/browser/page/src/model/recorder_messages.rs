@@ -116,7 +116,7 @@ impl Model {
             | FromRecorder::Spoken { .. }
             | FromRecorder::Tip(_)
             | FromRecorder::Words(_)
-            | FromRecorder::Paper(_)
+            | FromRecorder::Uses(_)
             | FromRecorder::Election(_) => {}
         }
     }

@@ -1,22 +1,21 @@
-//! The searches that run on extra Workers: for a future, for the instant of a decision, and for a run that breaks without a rule.
+//! The searches that run on extra Workers: for a future, for the instant of a decision, and for the verdict on a change of Raft.
 //!
 //! At most one runs, so two never compete for the processors. Its Workers end with it, because WebAssembly never gives back its memory.
 
-mod broken_runs;
 mod decision;
 mod futures;
+mod rules_sheet;
 
 use std::sync::Arc;
 
 use node::codec;
 use page_protocol::{ExhaustiveJob, ExhaustiveReport, FutureQuestion, OfferedOutcome};
-use raft_core::Rule;
 
-pub use self::broken_runs::BrokenRuns;
 pub use self::decision::Decision;
 pub use self::futures::Futures;
+pub use self::rules_sheet::{Row, RulesCommand, RulesSheet};
 use super::Model;
-use super::effect::{LaterEffect, Searcher, Ticket};
+use super::effect::{LaterEffect, Searcher};
 use crate::state::what_if::fault_search;
 
 const NO_WORKER: &str = "A Worker of the search did not start, or has stopped. Check the connection and search again.";
@@ -36,10 +35,6 @@ pub enum SearchCommand {
     FindDecision(OfferedOutcome, u8),
     /// Removes the answer to that, and its curve.
     ClearDecision,
-    /// Opens a run that breaks without a rule, after a search unless one is known. The ticket is done when it opens.
-    ShowBrokenRun(Ticket, Rule),
-    /// Ends that search, and hides why it has failed.
-    CancelBrokenRun,
     /// Ends the running search. Its result stays as far as it has come.
     Cancel,
 }
@@ -51,8 +46,8 @@ pub struct Searches {
     pub futures: Futures,
     /// *When was it decided?*
     pub decision: Decision,
-    /// Those for a run without a rule.
-    pub broken_runs: BrokenRuns,
+    /// The sheet *Rules*, with its search for a verdict.
+    pub rules: RulesSheet,
     running: Option<Running>,
 }
 
@@ -70,7 +65,7 @@ struct Running {
 enum Kind {
     Future,
     Decision,
-    BrokenRun(Ticket, Rule),
+    Verdict,
 }
 
 impl Searches {
@@ -82,14 +77,6 @@ impl Searches {
     /// Reports whether the search for a decision runs.
     pub fn finds_decision(&self) -> bool {
         self.kind() == Some(Kind::Decision)
-    }
-
-    /// Returns the rule for which a broken run is searched.
-    pub fn missing_rule(&self) -> Option<Rule> {
-        match self.kind()? {
-            Kind::BrokenRun(_, rule) => Some(rule),
-            Kind::Future | Kind::Decision => None,
-        }
     }
 
     fn kind(&self) -> Option<Kind> {
@@ -121,8 +108,6 @@ impl Model {
             SearchCommand::ForgetRefusal => self.change_searches().futures.refusal.clear(),
             SearchCommand::FindDecision(outcome, seconds) => self.find_decision(outcome, seconds),
             SearchCommand::ClearDecision => self.clear_decision(),
-            SearchCommand::ShowBrokenRun(ticket, rule) => self.show_broken_run(ticket, rule),
-            SearchCommand::CancelBrokenRun => self.cancel_broken_run(),
             SearchCommand::Cancel => self.cancel_search(),
         }
     }
@@ -139,7 +124,7 @@ impl Model {
             Kind::Future => self.receive_futures(report.and_then(|bytes| codec::decode(&bytes).ok())),
             Kind::Decision if report.is_some() => self.hand_in_batch(number, position, report),
             Kind::Decision => self.refuse_decision(NO_WORKER.to_owned()),
-            Kind::BrokenRun(ticket, rule) => self.receive_broken_run(ticket, rule, exhaustive_report(report)),
+            Kind::Verdict => self.receive_verdict_report(exhaustive_report(report)),
         }
     }
 
@@ -159,7 +144,7 @@ impl Model {
     fn cancel_search(&mut self) {
         match self.searches.kind() {
             Some(Kind::Future) => self.searches.futures.cancel(),
-            Some(Kind::BrokenRun(ticket, _)) => self.refuse(ticket, String::new()),
+            Some(Kind::Verdict) => self.searches.rules.stop(),
             Some(Kind::Decision) | None => {}
         }
         self.end_search();

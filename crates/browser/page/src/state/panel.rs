@@ -5,7 +5,7 @@ mod flight_tests;
 
 use node::protocol::Arriving;
 use page_protocol::{
-    Ablation, Clusters, Comparison, Confirmation, ElectionAccount, FromRecorder, LIVE, OnTheWay, PaperView, Progress,
+    Ablation, Clusters, Comparison, Confirmation, ElectionAccount, FromRecorder, LIVE, LineUses, OnTheWay, Progress,
     Retained, RunSummary, TimelineView, Tip, Verdict,
 };
 use raft_core::Instant;
@@ -30,8 +30,8 @@ pub struct Panel {
     pub on_the_way: Option<OnTheWay>,
     /// What changed since the instant that was shown before.
     pub changed: Vec<String>,
-    /// The lines of the paper at the shown instant, once their tab was open.
-    pub paper: Option<PaperView>,
+    /// The uses of the line that the sheet *Rules* has unfolded last.
+    pub uses: Option<LineUses>,
     /// The election that the card asked about last.
     pub election: Option<ElectionAccount>,
     /// The question that the recorder asks before an action.
@@ -80,7 +80,7 @@ impl Panel {
             FromRecorder::Comparison(comparison) => self.comparison = comparison,
             FromRecorder::OnTheWay(on_the_way) => self.on_the_way = on_the_way,
             FromRecorder::Changed(changed) => self.changed = changed,
-            FromRecorder::Paper(paper) => self.paper = Some(paper),
+            FromRecorder::Uses(uses) => self.uses = Some(uses),
             FromRecorder::Election(election) => self.election = Some(election),
             FromRecorder::Confirmation(confirmation) => self.confirmation = confirmation,
             FromRecorder::CanUndoGoingBack(can_undo) => self.can_undo = can_undo,
@@ -173,7 +173,7 @@ pub fn is_own_name(name: &str) -> bool {
     ]
     .contains(&stem)
         && !name.starts_with("Live, ")
-        && !super::rules::exhaustive::is_name_of_run(stem)
+        && !super::rules::trial::is_name_of_run(stem)
 }
 
 #[cfg(test)]

@@ -1,14 +1,15 @@
-//! The descriptions of Raft's rules, from the file `rules.txt` of a language.
+//! The descriptions of Raft's rules, from the file `rules.txt` of a language, and the words for the uses of a line.
 
+pub mod draft;
 pub mod excerpt;
 pub mod exhaustive;
-pub mod paper;
+pub mod lines;
+pub mod trial;
 pub mod verdict;
 
+use node::node_numbers;
+use page_protocol::LineUses;
 use raft_core::Rule;
-
-/// How many rules at the start of the file are the well-known ones.
-pub const FAMOUS: usize = 6;
 
 /// A rule in plain words.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +58,18 @@ pub fn lesson_without(rule: Rule) -> Option<&'static str> {
     })
 }
 
+/// Says how often the shown run has used a line, and which use is shown.
+pub fn tally(uses: &LineUses) -> String {
+    let nodes = node_numbers(uses.nodes.iter().copied());
+    match (uses.reading, uses.position, uses.count) {
+        (Some(percent), ..) => format!("Reading the run: {percent} %"),
+        (_, Some(position), count) if uses.nodes.len() > 1 => format!("Use {position} of {count}: Nodes {nodes}"),
+        (_, Some(position), count) => format!("Use {position} of {count}: Node {nodes}"),
+        (_, None, 0) => "It has decided nothing in this run.".to_owned(),
+        (_, None, count) => format!("Uses in this run: {count}"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -84,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn the_dialog_calls_rules_as_the_labels_do() {
+    fn the_sheet_calls_rules_as_the_labels_do() {
         for described in parse(ENGLISH) {
             assert_eq!(described.title, trace::rules::title(described.rule));
         }

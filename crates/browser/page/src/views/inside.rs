@@ -6,6 +6,7 @@ mod message;
 mod node;
 mod parts;
 mod rule;
+mod source;
 pub(crate) mod why;
 
 use leptos::prelude::*;

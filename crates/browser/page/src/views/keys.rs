@@ -138,7 +138,7 @@ fn carry_out(action: Action) -> bool {
         Action::Help => dialog::open(dialog::KEYS),
         Action::Timeline(key) => {
             if key == "Escape" {
-                leptos::prelude::Set::set(&signals().side_tab, SideTab::Story);
+                send(Command::ShowTab(SideTab::Story));
             }
             timeline::send_gesture(Gesture::Key(key));
         }

@@ -36,6 +36,7 @@ use crate::shell::frames;
 use crate::shell::host::model;
 use crate::shell::learn::learning::learning;
 use crate::shell::signals::signals;
+use crate::state::folds::Part;
 use crate::state::stage::needs::needs;
 use next_step::NextStep;
 
@@ -43,7 +44,7 @@ use next_step::NextStep;
 #[component]
 pub(super) fn StageFoot() -> impl IntoView {
     let is_early = flag(|model| {
-        let has_episode = model.shows_past() || model.has_person_acted();
+        let has_episode = model.shows_past() || model.has_person_acted() || model.is_unfolded(Part::Tools);
         !has_episode || model.may_ask_recorder().is_err()
     });
     view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep /></div> }
@@ -55,10 +56,9 @@ pub(super) fn start() {
         let model = model();
         signals().changes.track();
         signals().panel.track();
-        let has_other_rules = model.panel().ablation.label.is_some();
         // The sign of a lesson that is on its way stands in the lesson's place.
         let awaited = learning().is_opening.get().then(LessonView::default);
-        (learning().lesson).with(|lesson| needs(model.shown(), lesson.as_ref().or(awaited.as_ref()), has_other_rules))
+        (learning().lesson).with(|lesson| needs(model.shown(), lesson.as_ref().or(awaited.as_ref())))
     });
     Effect::new(move || {
         if let Some(page) = browser::find("#page") {

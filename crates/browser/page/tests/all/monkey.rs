@@ -14,6 +14,7 @@ mod progress;
 mod properties;
 mod reading;
 mod rollbacks;
+mod rules_sheet;
 mod side_panels;
 mod site;
 mod steps;

@@ -1,8 +1,6 @@
-//! What the page says after a visitor has wiped disks, or opened a run without a rule.
+//! What the page says after a visitor has wiped disks.
 
-use page::state::rules::exhaustive::{kind_of_run, name_of_run};
-use page_protocol::ToRecorder;
-use raft_core::{NodeId, Rule};
+use raft_core::NodeId;
 use test_kit::page::live_run;
 use test_kit::runs::submit;
 use trace::UserAction::{self, Crash, Start, Wipe};
@@ -33,30 +31,4 @@ fn a_lost_push_from_before_a_reload_is_named() {
         verdict.starts_with("✗ push 1 99 was committed and is gone"),
         "{verdict}"
     );
-}
-
-#[test]
-fn a_run_without_a_rule_says_how_it_was_found_and_what_it_violates() {
-    for (rule, kind, guarantee) in [
-        (
-            Rule::PersistVote,
-            "This is the shortest run.",
-            "wrong step: Recovered Whole",
-        ),
-        (Rule::KeepLastVoter, "This is a reduced run.", "Elects in Time"),
-    ] {
-        let run = recorder::broken_run(rule, |_| true).unwrap();
-        assert_eq!(kind_of_run(&run), kind);
-        let (name, mut tab) = (name_of_run(&run), Tab::new());
-        tab.send(ToRecorder::OpenFile {
-            name: name.clone(),
-            bytes: run.file,
-        });
-        assert_eq!(tab.panel.shown().unwrap().name, name);
-        assert!(
-            tab.verdict().starts_with(&format!("✗ {guarantee}")),
-            "{}",
-            tab.verdict()
-        );
-    }
 }

@@ -1,11 +1,11 @@
-//! The runs that show what breaks without a rule, and the goals that are impossible within bounds.
+//! The goals that are impossible within bounds.
 
 use lessons::Setup;
 use page_protocol::FutureFault::{self, Crash, Cut, Delay, Drop};
-use page_protocol::{BrokenRun, Effort, FromRecorder, FutureOutcome, FutureQuestion, Possibility, Way};
+use page_protocol::{FutureOutcome, FutureQuestion, Possibility};
 use raft_core::{Features, NodeId, Rule, Rules};
-use recorder::{broken_run, possibility};
-use test_kit::page::{Page, notices, shown};
+use recorder::possibility;
+use test_kit::page::Page;
 use trace::UserAction;
 use translation::Translator;
 
@@ -19,64 +19,6 @@ const VIOLATED: &str = "a guarantee is violated";
 const NO_CRASH: &[FutureFault] = &[Cut, Drop, Delay];
 /// Far fewer states than a Worker visits, so that the tests are quick.
 const STATES: u32 = 200_000;
-
-/// Opens a run as the page does, and checks that it shows what the run claims.
-fn assert_replays(run: BrokenRun) {
-    let (rule, mut page) = (run.rule, Page::new(3, 0));
-    assert_eq!(sim::file::read(&run.file).unwrap().last_rules(), Rules::without(rule));
-    page.open("run", run.file);
-    let said = page.frame();
-    assert_eq!(notices(&said), [""; 0], "{rule:?}");
-    assert_eq!(shown(&said).unwrap().at, run.at, "{rule:?}");
-    let violation = page.recording.panel().iter().find_map(|part| match part {
-        FromRecorder::Verdict(verdict) => verdict.violation.clone(),
-        _ => None,
-    });
-    let violation = violation.unwrap_or_else(|| panic!("{rule:?} violates nothing"));
-    assert_eq!((violation.at, violation.guarantee), (run.at, run.guarantee), "{rule:?}");
-}
-
-#[test]
-fn the_run_for_each_rule_replays_to_its_violation() {
-    let (mut shortest, german) = (0, Translator::new(catalogue()));
-    for &rule in sweep::sample(20, Rule::ALL) {
-        let mut has_searched = false;
-        // A whole reduction takes seconds. Each of its results must hold, because a Worker can run out of time.
-        let run = broken_run(rule, |effort| match effort {
-            Effort::Visited(_) => {
-                has_searched = true;
-                true
-            }
-            Effort::Reduced { tries, .. } => tries < 2,
-        });
-        let run = run.unwrap();
-        assert_eq!(matches!(run.way, Way::Shortest { .. }), has_searched, "{rule:?}");
-        if let Way::Shortest { steps, .. } = &run.way {
-            for step in steps.iter().map(|step| german.translate(step)) {
-                assert!(step.is_complete, "{}", step.text);
-            }
-        }
-        shortest += u32::from(has_searched);
-        assert_replays(run);
-    }
-    if sweep::is_deep() {
-        let manual = include_str!("../../../../../docs/learn/guide.md");
-        assert!(manual.contains(&format!("For {shortest} rules,")), "{shortest}");
-    }
-}
-
-#[test]
-fn a_whole_reduction_leaves_a_small_run() {
-    let run = broken_run(Rule::DeduplicateInMachine, |_| true).unwrap();
-    let Way::Reduced { from, to } = run.way else {
-        panic!("the search has no clients");
-    };
-    assert!(to.faults * 4 < from.faults && to.operations * 4 < from.operations);
-    let scenario = sim::file::read(&run.file).unwrap();
-    let size = (scenario.faults.len() as u32, scenario.operations.len() as u32);
-    assert_eq!(size, (to.faults, to.operations));
-    assert_replays(run);
-}
 
 /// Returns a page that shows a calm cluster without extensions, in its first term.
 fn calm(nodes: u8, rules: Rules) -> Page {

@@ -139,6 +139,12 @@ pub(crate) fn all() -> Vec<Literal> {
     for path in SHOWN {
         read(&format!("crates/{path}"), &mut found);
     }
+    // The comments of Raft's lines are their questions and reasons.
+    let file = "crates/raft-core/src/decisions.rs";
+    let source = fs::read_to_string(root().join(file)).unwrap();
+    for comment in source.lines().filter_map(|line| line.strip_prefix("    /// ")) {
+        add(file, "", comment, &mut found);
+    }
     let file = "www/index.html";
     let html = fs::read_to_string(root().join(file)).unwrap();
     let body = html.split_once("<body>").unwrap().1;

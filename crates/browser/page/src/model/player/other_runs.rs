@@ -1,6 +1,6 @@
 //! Plays a run other than the live one: from an action, from the shown instant or from its beginning, to its end.
 
-use page_protocol::LIVE;
+use page_protocol::{LIVE, RunId};
 use raft_core::Instant;
 use story::{Place, Tempo};
 
@@ -42,6 +42,12 @@ impl Model {
         self.await_to_play(Awaited::OtherThan(self.shown_run()));
     }
 
+    /// Plays a run from its beginning, as soon as the recorder shows one from `first` to `last`.
+    pub(in crate::model) fn await_whole_run(&mut self, first: RunId, last: RunId) {
+        self.await_to_play(Awaited::Whole(first, last));
+        self.play_awaited_run();
+    }
+
     fn await_to_play(&mut self, awaited: Awaited) {
         self.set_playhead(Playhead::Awaiting {
             awaited,
@@ -63,12 +69,16 @@ impl Model {
         let (&Playhead::Awaiting { awaited, is_held }, Some(told)) = (&self.player.playhead, self.other_story()) else {
             return;
         };
-        let at = self.shown_at();
+        let at = match awaited {
+            Awaited::Whole(..) => Instant(0),
+            _ => self.shown_at(),
+        };
         let own = || (told.story.episodes().iter()).filter(|episode| episode.number >= told.first_own);
         let episode = match awaited {
             Awaited::Action(_) => None,
             Awaited::OtherThan(run) if told.run == run || told.run == LIVE => None,
             Awaited::OtherThan(_) => own().find(|episode| episode.ended.is_none_or(|ended| ended >= at)),
+            Awaited::Whole(first, last) => own().next().filter(|_| (first..=last).contains(&told.run)),
             Awaited::Branch(acted) => {
                 let of_action = own().rfind(|episode| episode.began == acted);
                 of_action.or_else(|| own().find(|episode| episode.began > acted))

@@ -104,6 +104,8 @@ pub(super) enum Awaited {
     Branch(Instant),
     /// Any run but this one.
     OtherThan(RunId),
+    /// A run from the first of these to the second. It plays from its beginning.
+    Whole(RunId, RunId),
 }
 
 /// What a person can ask of the player.

@@ -60,8 +60,8 @@ pub enum SideTab {
     Story,
     /// The selection in detail.
     Inside,
-    /// The rules of the Raft paper, and where the run used them.
-    Paper,
+    /// The sheet with the rules of Raft.
+    Rules,
     /// What else could have happened.
     WhatIf,
 }

@@ -8,7 +8,7 @@ use raft_core::LogIndex;
 use story::cluster::Cluster;
 
 /// Returns the names of the needed parts, as the style sheet knows them. `lesson` is the open one.
-pub fn needs(shown: &Cluster, lesson: Option<&LessonView>, has_other_rules: bool) -> Vec<&'static str> {
+pub fn needs(shown: &Cluster, lesson: Option<&LessonView>) -> Vec<&'static str> {
     let in_lesson = |test: &dyn Fn(&LessonView) -> bool| lesson.is_some_and(test);
     let lights = |area: Area| in_lesson(&|view| view.lights.area == Some(area));
     // A learner acts in a task, and may play with a situation.
@@ -37,7 +37,6 @@ pub fn needs(shown: &Cluster, lesson: Option<&LessonView>, has_other_rules: bool
             "members",
             (is_free && has_changed_members) || allows(Permission::Members),
         ),
-        ("rules", has_other_rules && (is_free || (acts && !is_challenge))),
         ("load", lights(Area::Load)),
         ("verdict", lights(Area::Verdict) && !is_asking),
     ];
@@ -58,14 +57,14 @@ mod tests {
     #[test]
     fn controls_arrive_when_they_are_needed() {
         let mut cluster = Cluster::new((1..=3).map(NodeId));
-        assert_eq!(needs(&cluster, None, false), [""; 0]);
+        assert_eq!(needs(&cluster, None), [""; 0]);
         cluster.set(NodeId(1), |node| node.cut = vec![NodeId(2)]);
-        assert_eq!(needs(&cluster, None, true), ["cuts", "rules"]);
+        assert_eq!(needs(&cluster, None), ["cuts"]);
     }
 
     #[test]
     fn a_step_gets_parts_by_its_lights_and_its_question_and_not_by_its_words() {
-        let of = |view: &LessonView| needs(&Cluster::new((1..=3).map(NodeId)), Some(view), false);
+        let of = |view: &LessonView| needs(&Cluster::new((1..=3).map(NodeId)), Some(view));
         let mut view = LessonView {
             captions: vec!["Timeline, Inspector, Start load, Add node, Rules".to_owned()],
             ..LessonView::default()

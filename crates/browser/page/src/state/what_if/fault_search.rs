@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use page_protocol::{
-    Effort, ExhaustiveReport, FoundFuture, FutureOutcome, FutureQuestion, FutureReport, FutureStart, Possibility,
+    ExhaustiveReport, FoundFuture, FutureOutcome, FutureQuestion, FutureReport, FutureStart, Possibility,
 };
 use raft_core::NodeId;
 
@@ -45,7 +45,7 @@ pub enum AllStates {
     #[default]
     Waiting,
     /// Its Worker runs.
-    Running(Effort),
+    Running(u32),
     /// It has ended.
     Ended(Possibility),
 }
@@ -93,7 +93,7 @@ impl Inquiry {
             && self.tried + report.tried >= FUTURES_BEFORE_ALL_STATES
             && matches!(report.outcome, None | Some(FutureOutcome::NotFound));
         if begins {
-            (self.all_states, self.working) = (AllStates::Running(Effort::Visited(0)), self.working + 1);
+            (self.all_states, self.working) = (AllStates::Running(0), self.working + 1);
         }
         begins
     }
@@ -104,10 +104,11 @@ impl Inquiry {
             return;
         }
         let possibility = match report {
-            ExhaustiveReport::Working(effort) => return self.all_states = AllStates::Running(effort),
+            ExhaustiveReport::Visited(states) => return self.all_states = AllStates::Running(states),
             ExhaustiveReport::Decided(possibility) => possibility,
             ExhaustiveReport::Failed(why) => Possibility::Undecided(why),
-            ExhaustiveReport::Broken(_) => return,
+            // These are about a change of Raft.
+            ExhaustiveReport::Judging(_) | ExhaustiveReport::Stalled(_) | ExhaustiveReport::Judged(_) => return,
         };
         self.all_states = AllStates::Ended(possibility);
         let outcome = Some(FutureOutcome::NotFound);

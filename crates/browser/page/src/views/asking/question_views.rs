@@ -1,12 +1,11 @@
-//! The way to the views that answer questions: the cards, *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, the searches of
-//! all states, and the lesson editor. The first screen needs none of them, so they arrive after it: see [`crate::views::layout::lazy_views`].
+//! The way to the views that answer questions: the cards, *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, *Rules*,
+//! and the lesson editor. The first screen needs none of them, so they arrive after it: see [`crate::views::layout::lazy_views`].
 //!
 //! Other views reach them only through [`call`] and [`slot`]. A direct call would put their code into the first screen's module.
 
 use std::cell::RefCell;
 
 use leptos::prelude::*;
-use raft_core::Rule;
 
 /// What other views need of them.
 #[derive(Clone, Copy)]
@@ -20,9 +19,10 @@ pub(crate) struct QuestionViews {
     pub(crate) compare_dare: fn(),
     /// Copies the link to that comparison.
     pub(crate) copy_dare_link: fn(),
-    /// The button that opens a run without a rule. It gets the id of the rule's title, and what to do when the run is shown.
-    pub(crate) what_breaks: fn(Rule, String, fn()) -> AnyView,
-    /// The notices about the shown run: how it was found, or what is altered.
+    /// What stands above the story of a run with a changed rule, and what stands below it.
+    pub(crate) run_verdict: fn() -> AnyView,
+    pub(crate) run_actions: fn() -> AnyView,
+    /// The notice about what is altered in the shown run.
     pub(crate) notices: fn() -> AnyView,
     pub(crate) editor: fn() -> AnyView,
 }

@@ -1,12 +1,15 @@
 //! The use of a rule: its words, its conditions with this run's values, and its lines of Rust.
 
 use leptos::prelude::*;
+use raft_core::Line;
 use story::cards::{Check, Code, CodeValue, RuleUse};
 
-use super::parts;
+use super::{parts, source};
+use crate::model::searches::Row;
 use crate::state::inside::code::{ValuedLine, with_values};
 use crate::state::rules::excerpt::Excerpt;
-use crate::views::rules::paper_code;
+use crate::views::common::widgets::act;
+use crate::views::rules::open;
 
 /// Returns the rule, its conditions and its code.
 pub(super) fn in_full(rule: RuleUse) -> AnyView {
@@ -49,7 +52,7 @@ fn checks(rule: &RuleUse) -> AnyView {
 }
 
 fn code(all: Vec<Code>) -> AnyView {
-    let file = paper_code::excerpts();
+    let file = source::excerpts();
     (move || match &*file.read() {
         Some(Ok(file)) => all
             .iter()
@@ -73,12 +76,15 @@ fn excerpt(excerpt: Excerpt, code: &Code) -> AnyView {
         excerpt.file.rsplit('/').next().unwrap_or_default(),
         lines.first().map_or(0, |line| line.number)
     );
+    let decision = Line::ALL.iter().find(|line| line.name() == excerpt.function);
+    let change = decision.map(|&line| view! { <button class="change-line" data-do="change-line" on:click=act(move || open::row(Row::Line(line)))>"Change this line"</button> });
     view! {
         <div class="card-code">
             <pre lang="en" data-own-text="">{lines.into_iter().map(line).collect_view()}</pre>
+            {change}
             <details>
                 <summary title="Show the whole function"><code>{place}" · "{excerpt.function.clone()}"()"</code></summary>
-                <div class="source" tabindex="0" role="group" aria-label="Source code"><div lang="en" data-own-text="">{paper_code::function(excerpt.clone())}</div></div>
+                <div class="source" tabindex="0" role="group" aria-label="Source code"><div lang="en" data-own-text="">{source::function(excerpt.clone())}</div></div>
             </details>
         </div>
     }

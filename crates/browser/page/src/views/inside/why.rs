@@ -8,6 +8,7 @@ use web_sys::KeyboardEvent;
 
 use super::{parts, rule};
 use crate::model::player::PlayerCommand;
+use crate::model::searches::Row;
 use crate::model::why::{Why, WhyAnswer, WhyCommand};
 use crate::shell::browser;
 use crate::shell::host::{model, send};
@@ -17,7 +18,7 @@ use crate::state::inside::sentence_message::message_of;
 use crate::views::asking::{self, with_why};
 use crate::views::common::canvas;
 use crate::views::common::widgets::{self, act, clock, flag, text};
-use crate::views::rules::exhaustive::show_what_breaks;
+use crate::views::rules::open;
 use crate::views::what_if::without_rule;
 
 /// The panel. While it is open, it takes the place of the story, or of the tab on the right.
@@ -62,7 +63,7 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
         {move || message().map(|flight| view! { <p class="answer-message">"The message: "{asking::message_button(flight)}</p> })}
         <h4 hidden=flag(move |_| answer.with(|it| it.rules.is_empty() || it.explanation.is_none()))>"The causes"</h4>
         {move || answer.get().explanation.clone().map(body)}
-        {move || switch().map(|rule| show_what_breaks(rule, "answer-title".to_owned(), asking::close_why_here))}
+        {move || switch().map(|rule| view! { <button class="answer-switch" data-do="find-switch" on:click=act(move || open::row(Row::Switch(rule)))>"Open this rule in Rules"</button> })}
     };
     view! {
         <section class="inside answer" aria-labelledby="answer-title" tabindex="-1" hidden=flag(|_| !with_why(|_| true))

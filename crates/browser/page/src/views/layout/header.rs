@@ -9,8 +9,8 @@ use crate::views::common::dialog;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{act, flag, text};
 use crate::views::learn::gallery::LearnButton;
-use crate::views::rules::AblatedPill;
 use crate::views::rules::verdict::VerdictPills;
+use crate::views::rules::{AblatedPill, RulesButton};
 use crate::views::settings;
 use crate::views::settings::theme::ThemeButton;
 use crate::views::share::Share;
@@ -28,6 +28,7 @@ pub(crate) fn Header() -> impl IntoView {
         <AblatedPill />
         <Circumstances />
         <LearnButton />
+        <RulesButton />
         <Share />
         <button class="gear" on:click=act(|| dialog::open(dialog::SETTINGS))>"Settings"</button>
         <ThemeButton />

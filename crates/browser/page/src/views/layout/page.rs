@@ -29,7 +29,6 @@ use crate::views::ring::messages;
 use crate::views::ring::notes::RingNotes;
 use crate::views::ring::{Ring, RingFoot, StartAll};
 use crate::views::rules::guarantees::Guarantees;
-use crate::views::rules::{RulesButton, RulesDialog};
 use crate::views::settings::Settings;
 use crate::views::settings::delete_dialogs::DeleteDialogs;
 use crate::views::share::FileToOpen;
@@ -65,7 +64,7 @@ pub(crate) fn mount() {
             view! { <Header /><WorkbenchButton /><WholePage /><Introduction /> }.into_any()
         }),
         (".tools", || {
-            view! { <Partitions /><StartAll /><RulesButton /><AddButtons /> }.into_any()
+            view! { <Partitions /><StartAll /><AddButtons /> }.into_any()
         }),
         (".ring-stage", || {
             view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><You source=Source::Page /><Counts source=Source::Page /> }
@@ -89,7 +88,7 @@ pub(crate) fn mount() {
         (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
         ("main", || view! { <Gallery /><Splitters /> }.into_any()),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Guarantees /><RulesDialog /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
+            view! { <Settings /><KeyHelp /><Guarantees /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
                 .into_any()
         }),
     ];

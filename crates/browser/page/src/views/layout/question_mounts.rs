@@ -8,7 +8,8 @@ use crate::views::asking::question_views::{self, QuestionViews};
 use crate::views::given_logs::{self, GivenLogsDialog};
 use crate::views::inside::{Inside, why::AnswerPanel};
 use crate::views::learn::editor::LessonEditor;
-use crate::views::rules::exhaustive::{self, HowFound};
+use crate::views::rules::sheet::RulesSheet;
+use crate::views::rules::{RunActions, RunVerdict};
 use crate::views::share::episode_link::{self, LinkDialog};
 use crate::views::share::picture::{self, PictureDialog};
 use crate::views::what_if::alterations::{AlterDialog, AlteredNotice};
@@ -18,7 +19,8 @@ use crate::views::what_if::{WhatIfPanel, without_rule};
 /// Mounts the views, and lets the other views use them.
 pub(crate) fn mount() {
     host::load_question_parts();
-    let mounts: [Mount; 4] = [
+    let mounts: [Mount; 5] = [
+        ("#rules", || view! { <RulesSheet /> }.into_any()),
         ("#inside", || view! { <Inside /> }.into_any()),
         (".reading", || view! { <AnswerPanel /> }.into_any()),
         ("#future", || view! { <WhatIfPanel /> }.into_any()),
@@ -35,8 +37,9 @@ pub(crate) fn mount() {
         compare_with_rule: without_rule::compare_with_rule,
         compare_dare: without_rule::compare_dare,
         copy_dare_link: without_rule::copy_dare_link,
-        what_breaks: exhaustive::show_what_breaks,
+        run_verdict: || view! { <RunVerdict /> }.into_any(),
+        run_actions: || view! { <RunActions /> }.into_any(),
         editor: || view! { <LessonEditor /> }.into_any(),
-        notices: || view! { <HowFound /><AlteredNotice /> }.into_any(),
+        notices: || view! { <AlteredNotice /> }.into_any(),
     });
 }

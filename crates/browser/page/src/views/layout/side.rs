@@ -16,15 +16,12 @@ use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Flag, act, text};
 use crate::views::learn::lesson::LessonPanel;
 use crate::views::queue::console::Console;
-use crate::views::rules::paper::Paper;
 use crate::views::stage::{LogTable, StoryPanel};
 
 /// The tabs: each with its name, the id of its panel, and the selector of its button.
 const TABS: &[(SideTab, &str, &str, &str)] = &[
     (SideTab::Story, "Story", "story", "[aria-controls=story]"),
     (SideTab::Inside, "Inside", "inside", "[aria-controls=inside]"),
-    (SideTab::Paper, "Figure 2", "paper", "[aria-controls=paper]"),
-    (SideTab::WhatIf, "What if…", "future", "[aria-controls=future]"),
 ];
 
 /// Shows a tab and moves the focus to its button.
@@ -42,6 +39,8 @@ pub(crate) fn Side() -> impl IntoView {
     let is_hidden = move |tab: SideTab| -> Flag { Box::new(move || chosen.get() != tab) };
     let tabs = TABS.iter().enumerate().map(|(position, (tab, name, panel, _))| {
         let is_chosen = move || chosen.get() == *tab;
+        // A sheet lies over the story, and has no tab.
+        let is_stop = move || (chosen.get() == SideTab::Inside) == (*tab == SideTab::Inside);
         let key = widgets::on(move |event: KeyboardEvent| {
             turn_to(match event.key().as_str() {
                 "ArrowRight" => position + 1,
@@ -54,7 +53,7 @@ pub(crate) fn Side() -> impl IntoView {
         });
         view! {
             <button role="tab" aria-controls=*panel aria-selected=text(move |_| is_chosen().to_string())
-                tabindex=text(move |_| if is_chosen() { "0" } else { "-1" }.to_owned()) on:click=act(move || turn_to(position)) on:keydown=key>
+                tabindex=text(move |_| if is_stop() { "0" } else { "-1" }.to_owned()) on:click=act(move || turn_to(position)) on:keydown=key>
                 {text(move |model| if *tab == SideTab::Story && model.shows_lesson() { "Lesson" } else { name }.to_owned())}
             </button>
         }
@@ -74,11 +73,12 @@ pub(crate) fn Side() -> impl IntoView {
                 <span>{text(waiting)}</span>
             </div>
             <div id="story" role="tabpanel" aria-label="Story">
-                <StoryPanel /><LessonPanel />{question_views::slot(|views| (views.editor)())}
+                {question_views::slot(|views| (views.run_verdict)())}<StoryPanel />{question_views::slot(|views| (views.run_actions)())}
+                <LessonPanel />{question_views::slot(|views| (views.editor)())}
             </div>
             <section id="inside" class="inside" role="tabpanel" aria-label="Inside" tabindex="-1" hidden=is_hidden(SideTab::Inside)></section>
-            <section id="paper" class="paper" role="tabpanel" aria-label="Figure 2" hidden=is_hidden(SideTab::Paper)><Paper /></section>
-            <section id="future" class="future" tabindex="-1" role="tabpanel" aria-label="What if…" hidden=is_hidden(SideTab::WhatIf)></section>
+            <section id="rules" class="rules" aria-label="Rules" tabindex="-1" hidden=is_hidden(SideTab::Rules)></section>
+            <section id="future" class="future" tabindex="-1" aria-label="What if…" hidden=is_hidden(SideTab::WhatIf)></section>
         </div>
     }
 }

@@ -11,7 +11,6 @@ use super::members;
 use crate::model::{Command, Model};
 use crate::shell::host::{model, send};
 use crate::shell::learn::learning::learning;
-use crate::views::rules;
 use crate::views::settings::delete_dialogs;
 
 /// A button for a node, in its menu or on its card.
@@ -151,12 +150,6 @@ const ADD_NODE: NodeButton = NodeButton {
     is_possible: |_, _| true,
     is_allowed: |_, allowed| allowed.contains(&Permission::Members),
 };
-const RULES: NodeButton = NodeButton {
-    label: |_, _| "Rules",
-    does: |_| rules::open(),
-    is_possible: |_, _| true,
-    is_allowed: |_, allowed| allowed.contains(&Permission::Extensions),
-};
 
 /// The actions that the card of a node always shows, and those that it unfolds.
 pub(crate) const COMMON: &[NodeButton] = &[CRASH, PAUSE, ISOLATE, FIRE_TIMER, SPLIT_VOTE];
@@ -167,7 +160,6 @@ pub(crate) const FURTHER: &[NodeButton] = &[
     REMOVE,
     MAKE_LEADER,
     MAKE_LEARNER,
-    RULES,
     DOWNLOAD_STATE,
     DOWNLOAD_ACTIVITY,
 ];

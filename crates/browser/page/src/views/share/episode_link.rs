@@ -46,9 +46,10 @@ pub(crate) fn open() {
     browser::spawn(async move {
         match Episodes::of_shown_run().await {
             Ok(episodes) => {
-                // A lesson is about its whole run.
+                // A lesson is about its whole run, and so is a verdict.
                 let is_lesson = learning().lesson.read_untracked().is_some() && episodes.run != LIVE;
-                let ends = if is_lesson {
+                let is_verdict = browser::find("#story > .change-verdict").is_some();
+                let ends = if is_lesson || is_verdict {
                     (0, episodes.all.len() - 1)
                 } else {
                     Passage::to_share(&episodes.all, episodes.shown)

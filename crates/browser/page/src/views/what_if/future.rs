@@ -5,6 +5,7 @@ use page_protocol::{FUTURES_MAX, FoundFuture, FutureFault, FutureOutcome, Future
 use raft_core::Instant;
 use web_sys::{Event, KeyboardEvent};
 
+use super::possibility::possibility;
 use crate::model::searches::{SearchCommand, Searches};
 use crate::shell::browser;
 use crate::shell::host::send;
@@ -12,7 +13,6 @@ use crate::shell::signals::signals;
 use crate::state::rules::exhaustive::effort;
 use crate::state::what_if::fault_search::{self, AllStates, GOALS, Inquiry};
 use crate::views::common::widgets::{self, Text, act, clock, item, list, pressed, with_searches};
-use crate::views::rules::exhaustive::possibility;
 
 const KINDS: [(FutureFault, &str, &str); 4] = [
     (FutureFault::Crash, "crash", "A node crashes, and may restart"),

@@ -5,10 +5,11 @@ use node::protocol::FromNode;
 use page::model::editor::EditorCommand;
 use page::model::given_logs::LogsCommand;
 use page::model::player::PlayerCommand;
-use page::model::searches::SearchCommand;
+use page::model::searches::{Row, RulesCommand, SearchCommand};
 use page::model::{Command, Input, LaterInput, Reply};
 use page::state::given_logs::LogEdit;
 use page::state::inside::selection::SideTab;
+use page::state::rules::trial::Search;
 use page_protocol::{FutureFault, FutureOutcome, FutureQuestion, LIVE, LogCell, LogsRun, Question};
 use raft_core::{NodeId, Rule};
 use story::Tempo;
@@ -36,7 +37,7 @@ fn after_an_election(seed: u64) -> Page {
 }
 
 #[test]
-fn each_search_ends_the_one_before_and_leaves_no_worker_and_no_ticket_open() {
+fn each_search_ends_the_one_before_and_leaves_no_worker() {
     for seed in 0..sweep::size(3, 40) {
         let mut page = after_an_election(seed);
         page.delays.recorder_ms = 100;
@@ -52,10 +53,11 @@ fn each_search_ends_the_one_before_and_leaves_no_worker_and_no_ticket_open() {
                 2 => SearchCommand::FindAnotherFuture(page.model.searches().futures.shown),
                 3 => SearchCommand::FindDecision(outcome.clone(), 1),
                 4 => SearchCommand::ClearDecision,
-                5 => SearchCommand::CancelBrokenRun,
+                5 => SearchCommand::Cancel,
                 _ => {
-                    let ticket = page.ticket();
-                    page.send(SearchCommand::ShowBrokenRun(ticket, Rule::VoteOnce));
+                    page.send(RulesCommand::Unfold(Some(Row::Switch(Rule::VoteOnce))));
+                    page.send(RulesCommand::FindOut);
+                    page.send(Command::ShowTab(SideTab::WhatIf));
                     find_future("no node leads for 100 ms")
                 }
             };
@@ -78,22 +80,8 @@ fn each_search_ends_the_one_before_and_leaves_no_worker_and_no_ticket_open() {
             "seed {seed}: {outcome:?}"
         );
         assert!(page.searchers.is_empty());
-        assert!(page.replies.values().all(|all| matches!(all[..], [Reply::Refused(_)])));
-    }
-}
-
-#[test]
-fn a_broken_run_is_searched_once_and_listed_once() {
-    let mut page = Page::calm(0, 3);
-    for is_searched in [true, false] {
-        let ticket = page.ticket();
-        page.send(SearchCommand::ShowBrokenRun(ticket, Rule::VoteOnce));
-        assert_eq!(page.searchers.len(), usize::from(is_searched));
-        page.wait_until("the run", |page| page.model.shown_run() != LIVE);
-        assert!(matches!(page.replies[&ticket][..], [Reply::Done(None)]));
-        assert_eq!((page.model.panel().runs.len(), page.searchers.len()), (2, 0));
-        page.send(PlayerCommand::ShowPresent);
-        page.wait_until("the present", |page| !page.model.shows_past());
+        let trial = page.model.searches().rules.trial.as_ref();
+        assert!(trial.is_none_or(|it| it.search == Search::Stopped), "seed {seed}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Decides whether a goal of the search for a future can follow an instant, within bounds.
 
 use explore::{Bounds, Goal, Reach, Start, reach};
-use page_protocol::{Effort, FutureFault, FutureQuestion, Possibility};
+use page_protocol::{FutureFault, FutureQuestion, Possibility};
 use raft_core::{LogIndex, NodeId};
 
 use super::limits::{BYTES_MAX, named};
@@ -20,13 +20,8 @@ const WIDENING: [(u8, u8); 4] = [(1, 0), (1, 1), (2, 1), (3, 1)];
 /// `states_max` of them. An *impossible* names the widest bounds whose search was complete. These have all crashes that the question
 /// allows.
 ///
-/// Calls `report` many times a second.
-pub fn possibility(
-    state: &[u8],
-    question: &FutureQuestion,
-    states_max: u32,
-    report: impl FnMut(Effort),
-) -> Possibility {
+/// Calls `report` many times a second, with the number of states so far.
+pub fn possibility(state: &[u8], question: &FutureQuestion, states_max: u32, report: impl FnMut(u32)) -> Possibility {
     decide(state, question, states_max, report).unwrap_or_else(Possibility::Undecided)
 }
 
@@ -34,7 +29,7 @@ fn decide(
     state: &[u8],
     question: &FutureQuestion,
     states_max: u32,
-    mut report: impl FnMut(Effort),
+    mut report: impl FnMut(u32),
 ) -> Result<Possibility, String> {
     const TOO_MANY: &str = "There are too many states to search all of them. That may succeed with 1 fault, without crashes, or without extensions.";
     let goal = goal_of(&question.goal).ok_or("The search of all states cannot judge this goal.")?;
@@ -73,7 +68,7 @@ fn decide(
             transfers: 0,
         };
         let (end, progress) = reach(&start, &bounds, goal, BYTES_MAX, |progress| {
-            report(Effort::Visited(visited + progress.states as u32));
+            report(visited + progress.states as u32);
             visited + (progress.states as u32) < states_max
         });
         let (bounds, states) = (named(&start, &bounds), progress.states as u32);

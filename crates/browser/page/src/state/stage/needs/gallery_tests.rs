@@ -27,7 +27,7 @@ fn cards(language: &str) -> Vec<(String, Lesson)> {
 }
 
 fn parts(view: &LessonView) -> Vec<&'static str> {
-    needs(&Cluster::new([NodeId(1)]), Some(view), false)
+    needs(&Cluster::new([NodeId(1)]), Some(view))
 }
 
 /// Returns the text of each step in the file of a card, in small letters and on one line.

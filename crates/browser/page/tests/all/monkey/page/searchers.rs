@@ -6,7 +6,7 @@ use std::sync::Arc;
 use node::codec;
 use page::model::Searcher;
 use page_protocol::{ExhaustiveJob, ExhaustiveReport, FutureReport};
-use recorder::{OtherSeeds, Search, broken_run, possibility};
+use recorder::{OtherSeeds, Search, judge_change, possibility};
 
 /// A search of all states gives up after so many. The page allows far more.
 const STATES_MAX: u32 = 500;
@@ -17,6 +17,8 @@ pub(crate) struct SearchWorker {
     pub(super) jobs: VecDeque<(Arc<[u8]>, Vec<u8>)>,
     futures: Option<Search>,
     seeds: Option<OtherSeeds>,
+    /// The reports about a verdict that are still to come.
+    verdict: VecDeque<ExhaustiveReport>,
 }
 
 impl SearchWorker {
@@ -27,6 +29,7 @@ impl SearchWorker {
             jobs: VecDeque::new(),
             futures: None,
             seeds: None,
+            verdict: VecDeque::new(),
         }
     }
 
@@ -35,6 +38,9 @@ impl SearchWorker {
         if let Some(futures) = &mut self.futures {
             let report = futures.try_next();
             self.futures.take_if(|_| report.outcome.is_some());
+            return Some(codec::encode(&report));
+        }
+        if let Some(report) = self.verdict.pop_front() {
             return Some(codec::encode(&report));
         }
         let (state, job) = self.jobs.pop_front()?;
@@ -46,8 +52,17 @@ impl SearchWorker {
             }
             Searcher::Seeds => (self.seeds.get_or_insert_with(|| OtherSeeds::new(&state).unwrap())).run(&job),
             Searcher::AllStates => codec::encode(&match codec::decode(&job).unwrap() {
-                ExhaustiveJob::Without(rule) => {
-                    broken_run(rule, |_| true).map_or_else(ExhaustiveReport::Failed, ExhaustiveReport::Broken)
+                ExhaustiveJob::Judge(change) => {
+                    // After a stall, this Worker is still searching when its test ends.
+                    let verdict = judge_change(&change, |report| {
+                        let is_stall = matches!(report, ExhaustiveReport::Stalled(_));
+                        if is_stall || self.verdict.is_empty() {
+                            self.verdict.push_back(report);
+                        }
+                        !is_stall
+                    });
+                    self.verdict.extend(verdict.map(ExhaustiveReport::Judged));
+                    self.verdict.pop_front().unwrap()
                 }
                 ExhaustiveJob::Future(question) => {
                     ExhaustiveReport::Decided(possibility(&state, &question, STATES_MAX, |_| {}))

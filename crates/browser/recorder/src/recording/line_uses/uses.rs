@@ -2,16 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_core::{Instant, NodeId};
-
-use super::line::Line;
+use raft_core::{Instant, Line, NodeId};
 
 /// The time that a block covers, in microseconds: about 17 seconds.
 const BLOCK_US: u64 = 1 << 24;
 
 /// The uses of all lines, by line and by the number of their block.
 #[derive(Default)]
-pub(crate) struct Uses(BTreeMap<(Line, u64), Block>);
+pub(super) struct Uses(BTreeMap<(Line, u64), Block>);
 
 /// Uses in ascending order. The lowest byte of each is its node, the others are its time within the block.
 #[derive(Default)]
@@ -33,7 +31,7 @@ fn within(block: u64, uses: &[u32], from: Instant, until: Instant) -> &[u32] {
 
 impl Uses {
     /// Notes that a node used a line.
-    pub(crate) fn add(&mut self, line: Line, at: Instant, node: NodeId) {
+    pub(super) fn add(&mut self, line: Line, at: Instant, node: NodeId) {
         let block = self.0.entry((line, at.0 / BLOCK_US)).or_default();
         let packed = (((at.0 % BLOCK_US) as u32) << 8) | u32::from(node.0);
         match block.firsts.binary_search_by_key(&(packed >> 8), |known| known >> 8) {
@@ -48,7 +46,7 @@ impl Uses {
     }
 
     /// Adds the uses of another stretch of time.
-    pub(crate) fn join(&mut self, other: Uses) {
+    pub(super) fn join(&mut self, other: Uses) {
         for (key, new) in other.0 {
             let block = self.0.entry(key).or_default();
             for (uses, new) in [(&mut block.firsts, new.firsts), (&mut block.others, new.others)] {
@@ -60,7 +58,7 @@ impl Uses {
     }
 
     /// Keeps only the uses from `from` on and before `before`.
-    pub(crate) fn keep(&mut self, from: Instant, before: Instant) {
+    pub(super) fn keep(&mut self, from: Instant, before: Instant) {
         self.0.retain(|&(_, number), block| {
             if number <= from.0 / BLOCK_US || number >= before.0 / BLOCK_US {
                 let stays = |packed: &u32| (from..before).contains(&time(number, *packed));
@@ -72,7 +70,7 @@ impl Uses {
     }
 
     /// Returns the number of instants up to `until` that used a line.
-    pub(crate) fn count(&self, line: Line, until: Instant) -> u64 {
+    pub(super) fn count(&self, line: Line, until: Instant) -> u64 {
         let blocks = self.blocks(line, Instant(0), until);
         blocks
             .map(|(number, block)| within(number, &block.firsts, Instant(0), until).len() as u64)
@@ -80,7 +78,7 @@ impl Uses {
     }
 
     /// Returns the instants between two others that used a line, in order.
-    pub(crate) fn between(
+    pub(super) fn between(
         &self,
         line: Line,
         from: Instant,
@@ -93,7 +91,7 @@ impl Uses {
     }
 
     /// Returns the nodes that used a line between two instants, in ascending order.
-    pub(crate) fn nodes(&self, line: Line, from: Instant, until: Instant) -> Vec<NodeId> {
+    pub(super) fn nodes(&self, line: Line, from: Instant, until: Instant) -> Vec<NodeId> {
         let mut nodes = BTreeSet::new();
         for (number, block) in self.blocks(line, from, until) {
             for uses in [&block.firsts, &block.others] {

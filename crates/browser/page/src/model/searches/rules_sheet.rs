@@ -1,0 +1,236 @@
+//! The sheet *Rules*: the lines as a person has changed them, the search for the verdict, and the run that shows it.
+
+use std::sync::Arc;
+
+use page_protocol::{
+    ChangeOfRaft, ChangeVerdict, ExhaustiveJob, ExhaustiveReport, LIVE, Request, RunId, ToRecorder, UsesRequest,
+    VerdictKind, VerdictProgress,
+};
+use raft_core::{Line, Rule, Rules};
+
+use super::Kind;
+use crate::model::Model;
+use crate::model::effect::Effect;
+use crate::state::inside::selection::SideTab;
+use crate::state::rules::draft::Draft;
+use crate::state::rules::trial::{Search, Trial};
+
+/// A row of the sheet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Row {
+    /// A line that can be edited.
+    Line(Line),
+    /// A rule that can be switched off.
+    Switch(Rule),
+}
+
+/// What a person can do in the sheet.
+#[derive(Clone, Debug)]
+pub enum RulesCommand {
+    /// Shows the sheet with this row unfolded, or with none.
+    Unfold(Option<Row>),
+    /// Replaces the text of a line.
+    Type(Line, String),
+    /// Predicts the answer, or takes the prediction back.
+    Predict(Option<VerdictKind>),
+    /// Searches for the verdict on the unfolded switch, or on all changed lines.
+    FindOut,
+    /// Shows that search or its answer.
+    ShowTrial,
+    /// Plays the run of the answer from its beginning.
+    PlayRun,
+}
+
+/// The state of the sheet.
+#[derive(Default)]
+pub struct RulesSheet {
+    /// The lines as they are typed.
+    pub draft: Draft,
+    /// The unfolded row.
+    pub row: Option<Row>,
+    /// The prediction for the next search.
+    pub expected: Option<VerdictKind>,
+    /// Why *Find out* has done nothing.
+    pub refusal: String,
+    /// The latest search.
+    pub trial: Option<Trial>,
+    /// Whether the sheet shows that search instead of its rows.
+    pub shows_trial: bool,
+    /// The edits that are to replace the draft as soon as this part of the page has arrived.
+    offered: Option<String>,
+    /// The line whose uses the recorder counts.
+    followed: Option<Line>,
+}
+
+impl RulesSheet {
+    pub(super) fn stop(&mut self) {
+        if let Some(trial) = &mut self.trial {
+            trial.search = Search::Stopped;
+        }
+    }
+}
+
+impl Model {
+    /// Returns the rules at the shown instant.
+    pub fn shown_rules(&self) -> Rules {
+        if self.shows_past() {
+            self.panel.ablation.rules
+        } else {
+            self.live_rules()
+        }
+    }
+
+    /// Shows the rows of the sheet.
+    pub(in crate::model) fn open_rules(&mut self, edits: Option<String>) {
+        self.close_gallery();
+        self.layout.side_tab = SideTab::Rules;
+        let sheet = &mut self.change_searches().rules;
+        (sheet.shows_trial, sheet.offered) = (false, edits);
+        self.follow_questions();
+    }
+
+    /// Takes offered edits, and lets the recorder count the uses of the line that a person sees.
+    pub(in crate::model) fn follow_rules(&mut self) {
+        let offered = self.searches.rules.offered.take();
+        if let Some(edits) = offered.and_then(|text| trace::edits::parse(&text).ok()) {
+            self.searches.rules.draft = Draft::from(&edits);
+            self.unfold_row(edits.all().first().map(|edit| Row::Line(edit.line())));
+        }
+        let sheet = &mut self.searches.rules;
+        let seen = match sheet.row {
+            Some(Row::Line(line)) if self.layout.side_tab == SideTab::Rules && !sheet.shows_trial => Some(line),
+            _ => None,
+        };
+        if std::mem::replace(&mut sheet.followed, seen) != seen {
+            self.request(Request::Uses(UsesRequest::Follow(seen.map(|it| it.name().to_owned()))));
+        }
+    }
+
+    pub(in crate::model) fn command_rules(&mut self, command: RulesCommand) {
+        let sheet = &mut self.change_searches().rules;
+        sheet.refusal.clear();
+        match command {
+            RulesCommand::Unfold(row) => {
+                self.open_rules(None);
+                self.unfold_row(row);
+            }
+            RulesCommand::Type(line, text) => sheet.draft.set(line, text),
+            RulesCommand::Predict(kind) => sheet.expected = kind,
+            RulesCommand::FindOut => {
+                if let Err(why) = self.find_verdict() {
+                    self.searches.rules.refusal = why;
+                }
+            }
+            RulesCommand::ShowTrial => {
+                sheet.shows_trial = sheet.trial.is_some();
+                self.layout.side_tab = SideTab::Rules;
+            }
+            RulesCommand::PlayRun => self.play_found_run(),
+        }
+        self.follow_rules();
+    }
+
+    fn unfold_row(&mut self, row: Option<Row>) {
+        let sheet = &mut self.change_searches().rules;
+        (sheet.row, sheet.expected) = (row, None);
+    }
+
+    fn find_verdict(&mut self) -> Result<(), String> {
+        let sheet = &mut self.searches.rules;
+        let change = match (sheet.row, sheet.draft.edits()) {
+            (Some(Row::Switch(rule)), _) => ChangeOfRaft::Without(rule),
+            (_, Ok(edits)) if edits.is_empty() => return Err("This is still Raft. Change a line first.".to_owned()),
+            (_, Ok(edits)) => ChangeOfRaft::Edits(edits),
+            (_, Err(wrong)) => {
+                sheet.row = Some(Row::Line(wrong));
+                return Err("This line has a mistake. Correct it first.".to_owned());
+            }
+        };
+        let is_known = |trial: &Trial| trial.change == change && trial.search == Search::Ended;
+        let (known, expected) = (sheet.trial.take_if(|trial| is_known(trial)), sheet.expected.take());
+        sheet.shows_trial = true;
+        if let Some(known) = known {
+            sheet.trial = Some(Trial { expected, ..known });
+            self.present_verdict();
+            return Ok(());
+        }
+        self.begin_search(Kind::Verdict);
+        self.search_all_states(&ExhaustiveJob::Judge(change.clone()), Arc::default());
+        self.searches.rules.trial = Some(Trial {
+            change,
+            expected,
+            search: Search::Runs(VerdictProgress::default()),
+            verdict: None,
+            took_ms: 0,
+            opened_after: None,
+        });
+        Ok(())
+    }
+
+    pub(super) fn receive_verdict_report(&mut self, report: ExhaustiveReport) {
+        let took_ms = self.search_took_ms();
+        let Some(trial) = &mut self.change_searches().rules.trial else {
+            return;
+        };
+        let is_last = matches!(report, ExhaustiveReport::Judged(_));
+        match report {
+            ExhaustiveReport::Judging(progress) => trial.search = Search::Runs(progress),
+            ExhaustiveReport::Stalled(verdict) | ExhaustiveReport::Judged(verdict) => {
+                let is_news = trial.verdict.as_ref().is_none_or(|known| known.kind != verdict.kind);
+                (trial.verdict, trial.took_ms) = (Some(verdict), took_ms);
+                if is_last {
+                    trial.search = Search::Ended;
+                    self.end_search();
+                }
+                if is_news {
+                    self.present_verdict();
+                }
+            }
+            ExhaustiveReport::Failed(why) => {
+                trial.search = Search::Failed(why);
+                self.end_search();
+            }
+            // These are about a future.
+            ExhaustiveReport::Visited(_) | ExhaustiveReport::Decided(_) => {}
+        }
+    }
+
+    /// Announces an answer. Its run takes the stage only if the person still waits for it.
+    fn present_verdict(&mut self) {
+        let sheet = &self.searches.rules;
+        let Some(trial) = &sheet.trial else { return };
+        let has_trouble = |verdict: &ChangeVerdict| verdict.kind != VerdictKind::NothingFound;
+        let is_awaited = sheet.shows_trial && self.layout.side_tab == SideTab::Rules;
+        let plays = is_awaited && trial.verdict.as_ref().is_some_and(has_trouble);
+        self.effect(Effect::Announce(trial.headline().to_owned()));
+        if plays && self.may_ask_recorder().is_ok() {
+            self.play_found_run();
+        }
+    }
+
+    fn play_found_run(&mut self) {
+        if let Err(why) = self.may_ask_recorder() {
+            return self.searches.rules.refusal = format!("There is nothing to replay: {why}");
+        }
+        let Some(trial) = &mut self.searches.rules.trial else {
+            return;
+        };
+        let found = trial.verdict.as_ref().and_then(|verdict| verdict.run.as_ref());
+        let Some((name, found)) = trial.name_of_run().zip(found) else {
+            return;
+        };
+        let (known, bytes) = (trial.run(&self.panel), found.file.clone());
+        let newest = self.panel.runs.iter().map(|run| run.id).max().unwrap_or(LIVE);
+        trial.opened_after.get_or_insert(newest);
+        if self.shows_lesson() {
+            self.close_lesson();
+        }
+        self.layout.side_tab = SideTab::Story;
+        match known {
+            Some(id) => self.open_run(ToRecorder::Do(Request::Show(id))),
+            None => self.open_run(ToRecorder::OpenFile { name, bytes }),
+        }
+        self.await_whole_run(known.unwrap_or(RunId(newest.0 + 1)), known.unwrap_or(RunId(u32::MAX)));
+        self.touch();
+    }
+}
