@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 23] = [
+const SHOWN: [&str; 27] = [
     "browser/translation/src/link/warnings.rs",
     "browser/page-protocol/src",
     "browser/page/src",
@@ -17,6 +17,10 @@ const SHOWN: [&str; 23] = [
     "browser/given-logs/src",
     "simulator/guarantee/src",
     "simulator/explore/src/path.rs",
+    "simulator/edits/src/positions.rs",
+    "simulator/edits/src/situations.rs",
+    "simulator/edits/src/stalls.rs",
+    "simulator/edits/src/states.rs",
     "raft-core/src",
     "core/node/src",
     "core/ftqueue/src",
