@@ -12,6 +12,8 @@ pub struct InGeneral {
     pub is_added: bool,
     /// The rules that the shown node does not follow.
     pub rules_off: Vec<Rule>,
+    /// Whether that node follows an edit.
+    pub is_edited: bool,
 }
 
 /// What a card says about something on the timeline.
@@ -29,8 +31,11 @@ impl InGeneral {
         if self.is_added { "In FTQueue:" } else { "In Raft:" }
     }
 
-    /// Returns a warning that it need not describe this run, if a rule is off.
+    /// Returns a warning that it need not describe this run, if a line is edited or a rule is off.
     pub fn reservation(&self) -> Option<String> {
+        if self.is_edited {
+            return Some("That need not hold here: this node follows an edited line.".to_owned());
+        }
         let off = trace::rules::titles(&self.rules_off);
         (!off.is_empty()).then(|| format!("That need not hold here: this node runs without {off}."))
     }

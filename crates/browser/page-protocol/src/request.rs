@@ -19,8 +19,6 @@ pub enum Request {
     ForgetDeleted,
     /// Shows another run beside the shown one; `None` ends the comparison.
     Compare(Option<RunId>),
-    /// Repeats the shown run with all rules of Raft, and compares the two.
-    WithAndWithout,
     /// Marks on the timeline that a person has changed the rules of the live cluster at this instant.
     MarkRules(Instant, Rules),
     /// Runs the shown branch for two more seconds.

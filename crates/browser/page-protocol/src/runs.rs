@@ -194,6 +194,8 @@ pub struct Ablation {
     pub rules: Rules,
     /// The edits of the run. The live run never has any.
     pub edits: Edits,
+    /// Whether the nodes follow them at the shown instant. A dare prepares its position without them.
+    pub follows_edits: bool,
     /// Whether a rule has been off at the shown instant or before.
     pub has_lacked_rule: bool,
     /// The label that names all rules that were ever off; `None` if the run is not ablated.

@@ -159,6 +159,15 @@ fn write_refusal(f: &mut Formatter<'_>, voter: NodeId, candidate: NodeId, reason
         }
         VoteRefusal::Rejoining => write!(f, "{voter} said no to {candidate}: it had lost its disk."),
         VoteRefusal::Leading => write!(f, "{voter} said no to {candidate}: it had already won."),
+        // Only an edit refuses such a log.
+        VoteRefusal::LogBehind {
+            our_last_term,
+            our_last_index,
+            their_last_term,
+            their_last_index,
+        } if (our_last_term, our_last_index) <= (their_last_term, their_last_index) => {
+            write!(f, "{voter} said no to {candidate}, although its own log was not newer.")
+        }
         VoteRefusal::LogBehind { .. } => write!(f, "{voter} said no to {candidate}: its own log was newer."),
     }
 }

@@ -5,6 +5,7 @@
 //! world, too, which has its own checkers.
 
 mod continuation;
+mod edited;
 pub(crate) mod event_stream;
 mod events;
 mod external_event;
@@ -98,6 +99,7 @@ pub(crate) struct Run {
     /// What tells whether the run has done harm, and the epoch that this is about.
     evidence: Evidence,
     epoch: Option<node::Epoch>,
+    edited_steps: edited::EditedSteps,
     /// The scenario, if the run comes from a `.ftq` file of the simulator.
     pub(crate) scenario: Option<Scenario>,
     /// The links that this scenario has cut.
@@ -185,6 +187,7 @@ impl Run {
             failed_elsewhere: Failures::default(),
             evidence: Evidence::default(),
             epoch: None,
+            edited_steps: Default::default(),
             scenario: None,
             scenario_cuts: None,
             preventing: None,
@@ -380,6 +383,7 @@ impl Run {
             let has_stepped = self.checked_run.replay_next(&mut |event| {
                 self.past.iter_mut().for_each(|past| past.note(&event));
                 decisions.extend(Decision::of(&event));
+                self.edited_steps.note(&event);
                 // The world of a scenario reports its own events.
                 if !is_judged_elsewhere {
                     self.event_index.add_event(&event);

@@ -33,7 +33,6 @@ impl Tools for Toolbox {
                 files.open_file(recording, name, bytes)
             }
             ToRecorder::Do(Request::PlayChanges) => recording.send_route(),
-            ToRecorder::Do(Request::WithAndWithout) => self.searches.with_and_without(recording),
             ToRecorder::Do(Request::OpenFuture(recipe)) => open_future(recording, &recipe),
             ToRecorder::Do(Request::Export(product)) => files.export(recording, product),
             ToRecorder::Do(Request::SaveState(node)) => files.save_state(recording, node),
@@ -56,23 +55,20 @@ impl Tools for Toolbox {
     fn work(&mut self, recording: &mut Recording, files: &mut RunFiles) -> bool {
         files.continue_export(recording)
             | self.learning.continue_lesson_work(recording)
-            | self.searches.continue_twin(recording)
             | self.searches.search_missing_rule(recording)
     }
 
     fn is_busy(&self) -> bool {
-        self.learning.is_busy() || self.searches.is_busy()
+        self.learning.is_busy()
     }
 
     fn progress(&self) -> Option<Progress> {
-        self.learning.progress().or(self.searches.progress())
+        self.learning.progress()
     }
 
     fn cancel(&mut self, recording: &mut Recording) {
         if self.learning.is_busy() {
             self.learning.cancel_lesson_work(recording);
-        } else {
-            self.searches.cancel_twin(recording);
         }
     }
 

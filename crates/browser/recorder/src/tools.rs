@@ -70,7 +70,7 @@ pub(crate) fn needs_tools(message: &ToRecorder) -> bool {
         ToRecorder::Learn(_) | ToRecorder::Teach(_) | ToRecorder::OpenFile { .. } => true,
         ToRecorder::Do(request) => matches!(
             request,
-            R::WithAndWithout | R::PlayChanges | R::OpenFuture(_) | R::Export(_) | R::SaveState(_) | R::SaveActivity(_)
+            R::PlayChanges | R::OpenFuture(_) | R::Export(_) | R::SaveState(_) | R::SaveActivity(_)
         ),
         ToRecorder::Ask { question, .. } => !matches!(
             question,

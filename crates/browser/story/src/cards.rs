@@ -3,8 +3,9 @@
 use node::codec;
 use node::protocol::{MessageId, MessageSummary};
 use page_protocol::{Explanation, InGeneral};
-use raft_core::{Instant, LogIndex, NodeId, Origin, Rule, Source};
+use raft_core::{Edit, Instant, LogIndex, NodeId, Origin, Rule, Source, ValueKind};
 use serde::{Deserialize, Serialize};
+use trace::edits::{text, value, with_values};
 
 use crate::Sentence;
 use crate::flights::Flight;
@@ -85,6 +86,42 @@ pub struct RuleUse {
     pub switch: Option<Rule>,
     /// The rules that the node does not follow. Without one, it may act against a check.
     pub rules_off: Vec<Rule>,
+    /// Whether the node follows any edit.
+    pub is_edited: bool,
+    /// The edited lines that take part. They replace those of Raft in `code`.
+    pub edited_lines: Vec<EditedLine>,
+}
+
+/// An edited line in one step.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct EditedLine {
+    /// The edit.
+    pub edit: Edit,
+    /// The values of its arguments.
+    pub arguments: Vec<u64>,
+}
+
+impl EditedLine {
+    /// Returns it as three lines of Rust: the edit, its arguments, and its body with their values.
+    pub fn code(&self) -> [String; 3] {
+        let (line, body) = (self.edit.line(), with_values(&self.edit, &self.arguments));
+        let named = line.arguments().iter().zip(&self.arguments);
+        let named = named.map(|((name, kind), it)| [name, ": ", &value(*kind, *it)].concat());
+        [text(&self.edit), Vec::from_iter(named).join(", "), body]
+    }
+
+    /// Returns the sentence with its result, and with that of Raft.
+    pub fn results(&self) -> String {
+        let line = self.edit.line();
+        let (own, raft) = (self.edit.decide(&self.arguments), line.decide(&self.arguments));
+        match (line.result(), own) {
+            (ValueKind::Number, _) => format!("This line is edited. It says {own}, and Raft would say {raft}."),
+            (_, 0) if raft == 0 => "This line is edited. It says no, as Raft would.".to_owned(),
+            (_, 0) => "This line is edited. It says no, but Raft would say yes.".to_owned(),
+            _ if raft == 0 => "This line is edited. It says yes, but Raft would say no.".to_owned(),
+            _ => "This line is edited. It says yes, as Raft would.".to_owned(),
+        }
+    }
 }
 
 impl RuleUse {
@@ -94,6 +131,7 @@ impl RuleUse {
             text: self.rule.clone(),
             is_added: self.source.origin() == Origin::FtQueue,
             rules_off: self.rules_off.clone(),
+            is_edited: self.is_edited,
         }
     }
 }

@@ -27,7 +27,7 @@ use raft_core::{
 
 use super::flights::{Flight, Flights};
 use super::journal::{Author, Journal, ToldAct};
-use super::quorum::{Tally, Threshold};
+use super::quorum::Threshold;
 
 /// How long the disks must be too slow for the timers before the page reports it. A single slow flush is no reason.
 const SLOW_FOR: Duration = Duration::from_millis(1_000);
@@ -85,8 +85,10 @@ pub struct Node {
     pub power: RunState,
     /// Its part in the configuration of the cluster. The node itself may not know this yet.
     pub standing: Standing,
-    /// How many voters it needs for a decision.
+    /// How many voters it needs for a commit.
     pub threshold: Threshold,
+    /// How many it needs to win an election.
+    pub vote_threshold: Threshold,
     /// What it means if its disk is empty at its next start. Known only in the present.
     pub empty_disk: EmptyDisk,
     /// The number of its latest boot.
@@ -275,19 +277,6 @@ impl Cluster {
         (!is_deposed).then_some(leader)
     }
 
-    /// Counts the running voters that follow this leader and reach it.
-    pub fn followers(&self, leader: &Node) -> Tally {
-        let follows = |node: &Node| {
-            let known = node
-                .status
-                .as_ref()
-                .filter(|_| node.is_up())
-                .and_then(|status| status.leader);
-            known == Some(leader.id) && node.term() == leader.term() && self.are_linked(node.id, leader.id)
-        };
-        self.tally_for(leader, &follows)
-    }
-
     /// Returns the term of the leader; without a leader, the highest term that any node has reported.
     pub fn term(&self) -> Term {
         let greatest = || self.nodes().map(Node::term).max();
@@ -347,7 +336,8 @@ impl Cluster {
                 boot: node.boot,
                 isolated: node.isolated,
                 standing: node.standing,
-                threshold: node.threshold,
+                threshold: std::mem::take(&mut node.threshold),
+                vote_threshold: std::mem::take(&mut node.vote_threshold),
                 empty_disk: node.empty_disk,
                 cut: std::mem::take(&mut node.cut),
                 ..Node::new(id)
@@ -453,6 +443,7 @@ impl Node {
             power: RunState::Off,
             standing: Standing::Voter,
             threshold: Threshold::Majority,
+            vote_threshold: Threshold::Majority,
             empty_disk: EmptyDisk::New,
             boot: 0,
             storage: None,

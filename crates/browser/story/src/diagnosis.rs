@@ -1,7 +1,7 @@
 //! Says which nodes work, which of them reach each other, and what is short. The story, the headline, the status line,
 //! the explanation of an entry and *Why?* all ask here.
 
-use raft_core::{NodeId, Role, Rules, Standing};
+use raft_core::{NodeId, Role, Standing};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Cluster, Node};
@@ -21,6 +21,15 @@ pub enum Shortage {
     },
     /// Enough voters can take part, but none of them reaches a majority.
     Apart,
+    /// One of these two in an edited run, whose nodes may need more than a majority, or less.
+    Edited {
+        /// The most voters that a node reaches, itself included.
+        count: usize,
+        /// The voters that the next commit needs.
+        needed: usize,
+        /// All voters.
+        all: usize,
+    },
 }
 
 /// Why a node exchanges messages with no majority.
@@ -59,7 +68,7 @@ pub fn can_foresee(cluster: &Cluster) -> bool {
             && takes_part(node)
             && cluster.tally_for(node, &may_vote).is_enough()
     };
-    cluster.rules == Rules::default() && (shortage(cluster).is_none() || !cluster.nodes().any(may_win_otherwise))
+    cluster.follows_raft() && (shortage(cluster).is_none() || !cluster.nodes().any(may_win_otherwise))
 }
 
 /// Reports whether a node handles messages.
@@ -164,7 +173,18 @@ pub fn strength(cluster: &Cluster, side: &[NodeId]) -> Tally {
 
 /// Returns why no majority can work together, if none can.
 pub fn shortage(cluster: &Cluster) -> Option<Shortage> {
-    let Tally { count, needed, all } = count(cluster, &|_| true);
+    let working = count(cluster, &|_| true);
+    if !cluster.edits.is_empty() {
+        let reach = |node: &Node| count(cluster, &|other| cluster.are_linked(node.id, other.id));
+        let best = cluster
+            .nodes()
+            .filter(|node| works(node))
+            .map(reach)
+            .max_by_key(|it| it.count);
+        let Tally { count, needed, all } = best.unwrap_or(working);
+        return (count < needed).then_some(Shortage::Edited { count, needed, all });
+    }
+    let Tally { count, needed, all } = working;
     if count < needed {
         return Some(Shortage::TooFew { count, needed, all });
     }
@@ -212,7 +232,7 @@ pub fn best_log(cluster: &Cluster) -> Option<NodeId> {
     best.map(|node| node.id)
 }
 
-/// Returns a second leader that can commit. There is one only if a rule is off.
+/// Returns a second leader that can commit. There is one only if the nodes do not follow Raft.
 pub(crate) fn rival_leader(cluster: &Cluster) -> Option<&Node> {
     let first = steady_leader(cluster)?;
     cluster.nodes().find(|node| {
@@ -223,7 +243,7 @@ pub(crate) fn rival_leader(cluster: &Cluster) -> Option<&Node> {
 /// Returns the node whose queues stand for those of the cluster: it has applied the most entries, and runs if possible. Without a rule,
 /// nodes can apply different entries. Then it is the leader, so that the queue agrees with the headline.
 pub fn queue_source(cluster: &Cluster) -> Option<&Node> {
-    if cluster.rules != Rules::default()
+    if !cluster.follows_raft()
         && let Some(leader) = steady_leader(cluster)
     {
         return Some(leader);

@@ -44,11 +44,13 @@ mod wording;
 
 use node::protocol::NodeEvent;
 use page_protocol::restates_rule;
-use raft_core::{Instant, NodeId, Role, Rules, Term, Timing};
+use raft_core::{Instant, NodeId, Role, Term, Timing};
 use serde::{Deserialize, Serialize};
+use trace::Guarantee;
 
 use super::cluster::Cluster;
 use super::diagnosis::{has_unseen, shortage, steady_leader};
+use super::edited::OfEdit;
 use super::journal::{Author, JournalAction, QueueName, ToldAct, just_before};
 use calls::Calls;
 pub use claim::{Caller, Claim, Detour, Objection};
@@ -186,7 +188,7 @@ impl Story {
             .between(Instant::NEVER, Instant::NEVER)
             .find(|flight| flight.is_held());
         let release = held.map(|flight| Suggestion::Release(flight.id, flight.to));
-        let has_held = !self.ledger.is_doubtful() && cluster.rules == Rules::default();
+        let has_held = !self.ledger.is_doubtful() && cluster.follows_raft();
         let next = lengthen.or(release).or_else(|| self.tried.next(cluster, has_held));
         let is_call = matches!(
             next,
@@ -342,11 +344,25 @@ impl Story {
         self.close(at, cluster);
         self.tell_unprompted(at, cluster, true);
         if let Some(claim) = violation {
-            let heading = match claim {
-                Claim::Violated { guarantee, .. } if restates_rule(guarantee) => "A node takes a wrong step",
-                _ => "A guarantee is violated",
+            let (title, heading) = match claim {
+                Claim::Violated { guarantee, .. } if restates_rule(guarantee) => {
+                    ("violation", "A node takes a wrong step")
+                }
+                Claim::Violated {
+                    guarantee: Guarantee::CommitsInTime,
+                    ..
+                } => ("stuck", "The cluster is stuck"),
+                _ => ("violation", "A guarantee is violated"),
             };
-            self.add_closed(at, "violation", heading, self.recall(cluster));
+            if title == "stuck"
+                && !cluster.edits.is_empty()
+                && cluster.nodes().all(|node| node.role() != Some(Role::Leader))
+            {
+                let term = cluster.term();
+                self.add_closed(at, "no leader", "", self.recall(cluster));
+                self.add_sentence(at, term, Claim::Edited(OfEdit::Leaderless { term }));
+            }
+            self.add_closed(at, title, heading, self.recall(cluster));
             self.add_sentence(at, cluster.term(), claim);
         }
         self.episodes

@@ -15,15 +15,8 @@ use crate::journal::{Journal, Record};
 pub fn tell(episodes: &mut Vec<Episode>, findings: Vec<(Instant, Finding)>) -> bool {
     let mut has_told = false;
     for (mut at, finding) in findings {
-        // The episode of a violation closes the story.
-        let is_closing =
-            |it: &Episode| matches!(it.sentences.first().map(|it| &it.claim), Some(Claim::Violated { .. }));
-        let position = episodes.iter().rposition(|it| it.began <= at && !is_closing(it));
-        if position.is_none() {
-            episodes.iter_mut().for_each(|episode| episode.number += 1);
-            episodes.insert(0, first_episode(at, &finding));
-        }
-        let episode = &mut episodes[position.unwrap_or(0)];
+        let is_harm = matches!(finding, Finding::Harm(_));
+        let episode = episode_at(episodes, at, if is_harm { "harm" } else { "wrong step" });
         if episode.sentences.iter().any(|told| repeats(&finding, &told.claim)) {
             continue;
         }
@@ -35,13 +28,29 @@ pub fn tell(episodes: &mut Vec<Episode>, findings: Vec<(Instant, Finding)>) -> b
             at = answers.find(|told| *told >= at).unwrap_or(at);
         }
         let place = episode.sentences.partition_point(|told| told.at <= at);
-        let term = (episode.sentences.get(place.saturating_sub(1))).map_or(Term(0), |told| told.term);
-        let claim = Claim::Found(finding);
-        episode.sentences.insert(place, Sentence { at, term, claim });
-        episode.told_by_itself = episode.told_by_itself.map(|count| count + usize::from(place < count));
-        episode.ended = episode.ended.map(|ended| ended.max(at));
+        insert(episode, place, at, Claim::Found(finding));
     }
     has_told
+}
+
+/// Returns the episode that has led to an instant. If there is none, adds one with this title.
+pub(crate) fn episode_at<'a>(episodes: &'a mut Vec<Episode>, at: Instant, title: &str) -> &'a mut Episode {
+    // The episode of a violation closes the story.
+    let is_closing = |it: &Episode| matches!(it.sentences.first().map(|it| &it.claim), Some(Claim::Violated { .. }));
+    let position = episodes.iter().rposition(|it| it.began <= at && !is_closing(it));
+    if position.is_none() {
+        episodes.iter_mut().for_each(|episode| episode.number += 1);
+        episodes.insert(0, first_episode(at, title));
+    }
+    &mut episodes[position.unwrap_or(0)]
+}
+
+/// Adds a sentence to a finished episode, after so many others.
+pub(crate) fn insert(episode: &mut Episode, place: usize, at: Instant, claim: Claim) {
+    let term = (episode.sentences.get(place.saturating_sub(1))).map_or(Term(0), |told| told.term);
+    episode.sentences.insert(place, Sentence { at, term, claim });
+    episode.told_by_itself = episode.told_by_itself.map(|count| count + usize::from(place < count));
+    episode.ended = episode.ended.map(|ended| ended.max(at));
 }
 
 fn repeats(finding: &Finding, claim: &Claim) -> bool {
@@ -60,11 +69,10 @@ pub(crate) fn tell_new(episodes: &mut Vec<Episode>, findings: &[(Instant, Findin
     tell(episodes, within)
 }
 
-fn first_episode(at: Instant, finding: &Finding) -> Episode {
-    let is_harm = matches!(finding, Finding::Harm(_));
+fn first_episode(at: Instant, title: &str) -> Episode {
     Episode {
         number: 1,
-        title: if is_harm { "harm" } else { "wrong step" }.to_owned(),
+        title: title.to_owned(),
         heading: String::new(),
         author: None,
         routine: None,

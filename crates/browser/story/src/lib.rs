@@ -15,6 +15,7 @@ pub mod cards;
 pub mod client_talks;
 pub mod cluster;
 pub mod diagnosis;
+pub mod edited;
 mod episodes;
 pub mod flights;
 pub mod harm;

@@ -42,7 +42,8 @@ fn loss_of(cluster: &Cluster, has_lost_data: fn(&Node) -> bool) -> Option<DataLo
     }
     let has_data = |id| !cluster.node(id).is_some_and(has_lost_data);
     let kept = cluster.threshold().count(cluster.configuration(), &has_data).weakest();
-    (!kept.is_enough()).then_some(DataLoss {
+    // An edit can ask for more nodes than there are.
+    (!kept.is_enough() && kept.count < kept.all).then_some(DataLoss {
         lost: kept.all - kept.count,
         all: kept.all,
     })

@@ -90,6 +90,12 @@ impl Passage {
         Some(Passage { until: end, ..passage })
     }
 
+    /// Returns all episodes of a story.
+    pub fn whole(run: RunId, all: &[Episode], end: Instant) -> Option<Passage> {
+        let passage = Passage::of(run, all, (0, all.len().checked_sub(1)?), end)?;
+        Some(Passage { until: end, ..passage })
+    }
+
     /// Returns the first and the last position of an episode. One that only tells a late consequence comes with the one before it.
     pub fn with_cause(all: &[Episode], position: usize) -> (usize, usize) {
         let is_consequence = |episode: &Episode| match episode.sentences.first().map(|told| &told.claim) {

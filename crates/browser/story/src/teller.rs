@@ -51,6 +51,8 @@ pub struct Teller {
     news: VecDeque<(Instant, NodeId, NodeNews)>,
     /// The nodes whose news do not count until they are started again: see [`Record::Silent`].
     silent: Vec<NodeId>,
+    /// The edits that the nodes do not follow yet, with their first instant.
+    edits: Option<(Instant, Edits)>,
 }
 
 impl Teller {
@@ -63,9 +65,16 @@ impl Teller {
         }
     }
 
-    /// Notes the edits of the run. No journal has them.
-    pub fn set_edits(&mut self, edits: &Edits) {
-        self.cluster.set_edits(edits);
+    /// Notes the edits that the nodes follow from an instant on. No journal has them.
+    pub fn set_edits(&mut self, since: Instant, edits: &Edits) {
+        self.edits = Some((since, edits.clone()));
+        self.follow_edits();
+    }
+
+    fn follow_edits(&mut self) {
+        if let Some((_, edits)) = self.edits.take_if(|(since, _)| *since <= self.now) {
+            self.cluster.set_edits(&edits);
+        }
     }
 
     /// Takes over what lasts from before its first instant. Call this after [`Teller::introduce`].
@@ -142,6 +151,7 @@ impl Teller {
     pub fn tell_before(&mut self, end: Instant) -> bool {
         while let Some(at) = self.next_instant().filter(|at| *at < end) {
             self.now = at;
+            self.follow_edits();
             if self.silent.iter().any(|id| self.is_up(*id)) {
                 self.cluster.flights.unheard_until = at;
             }

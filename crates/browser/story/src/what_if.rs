@@ -5,13 +5,14 @@ use std::fmt;
 use ftqueue::Operation;
 use node::protocol::QueueSummary;
 use page_protocol::{Harm, restates_rule};
-use raft_core::{Duration, Instant, NodeId, Rule, Rules, Standing, Term};
+use raft_core::{Duration, Instant, NodeId, Rule, Standing, Term};
 use serde::{Deserialize, Serialize};
 use trace::Guarantee;
 
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{is_reached, queue_source, reaches_majority, rival_leader, takes_part, works};
 use crate::episodes::{NAMED_MAX, call_name, listed, named};
+use crate::quorum::Tally;
 
 /// A kind of [`Change`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,6 +72,8 @@ pub enum Change {
     Tie(Candidates, Instant),
     /// The nodes follow this rule, which the run has switched off.
     With(Rule),
+    /// The nodes follow Raft: no line is edited, and no rule is ever off.
+    AllRules,
 }
 
 /// Some of the first 64 nodes, as one bit for each.
@@ -122,6 +125,7 @@ impl Change {
             Change::CutOff(node) => format!("What if the leader, {node}, had been cut off before?"),
             Change::Tie(..) => "What if the votes had been split?".to_owned(),
             Change::With(rule) => format!("The same moves with the rule “{}”", title(rule)),
+            Change::AllRules => "The same moves with the rule".to_owned(),
         }
     }
 
@@ -130,6 +134,7 @@ impl Change {
         match self {
             Change::Lost(node, ..) => Some(format!("These messages of {node} get lost. No node receives them.")),
             Change::With(rule) => Some(refusal_of(rule).to_owned()),
+            Change::AllRules => Some("Here Raft goes another way.".to_owned()),
             _ => None,
         }
     }
@@ -169,9 +174,12 @@ pub struct Outcome {
 impl Outcome {
     /// Returns the outcome of a cluster with this verdict.
     pub fn of(cluster: &Cluster, violation: Option<Guarantee>, is_judged: bool, waiting: Option<Operation>) -> Outcome {
-        let leader = cluster
-            .leader()
-            .filter(|node| works(node) && reaches_majority(cluster, node));
+        // An edit can ask for more than a majority.
+        let has_majority = |leader: &Node| {
+            let counts = |id| (cluster.node(id)).is_some_and(|it| takes_part(it) && is_reached(cluster, leader, it));
+            reaches_majority(cluster, leader) || Tally::of(cluster.configuration(), &counts).is_enough()
+        };
+        let leader = cluster.leader().filter(|node| works(node) && has_majority(node));
         let applied = |node: &&Node| node.status.as_ref().map_or(0, |status| status.last_applied.0);
         let informed = queue_source(cluster).filter(|node| node.is_up() && applied(node) > 0);
         Outcome {
@@ -181,7 +189,7 @@ impl Outcome {
             violation,
             harm: None,
             waiting,
-            is_judged: is_judged && cluster.rules == Rules::default(),
+            is_judged: is_judged && cluster.follows_raft(),
         }
     }
 
@@ -218,6 +226,9 @@ impl Ending {
                 Some(format!("A wrong step violates “{}”.", now.name()))
             }
             (was, Some(now)) if was != Some(now) => Some(format!("The run violates the guarantee “{}”.", now.name())),
+            (Some(Guarantee::CommitsInTime), None) if other.is_judged => {
+                Some("With the rule, the cluster is not stuck.".to_owned())
+            }
             (Some(was), None) if other.is_judged => Some(format!("The guarantee “{}” holds.", was.name())),
             _ => None,
         };
@@ -291,6 +302,8 @@ pub enum Hindrance {
     HasWon(NodeId),
     /// Nothing forbids it, but the run in which it is first ends otherwise.
     Unlucky(NodeId),
+    /// The run in which it is first ends otherwise. The nodes follow an edit, so no rule of Raft need be the reason.
+    Edited(NodeId),
 }
 
 impl Hindrance {
@@ -307,6 +320,8 @@ impl Hindrance {
             .filter(|leader| works(leader) && reaches_majority(cluster, leader));
         if node.non_voter().is_some() {
             Hindrance::NoVoter(id)
+        } else if !cluster.edits.is_empty() {
+            Hindrance::Edited(id)
         } else if !reaches_majority(cluster, node) {
             Hindrance::Apart(id)
         } else if !cluster
@@ -337,6 +352,7 @@ impl fmt::Display for Hindrance {
             Hindrance::Led(node, leader) => {
                 write!(f, "{node} does not win: {leader} still leads, and reaches a majority.")
             }
+            Hindrance::Edited(node) => write!(f, "In this edited run, being first does not make {node} the leader."),
             Hindrance::HasWon(node) => write!(f, "{node} has won this election. Choose another node."),
             Hindrance::Unlucky(node) => write!(
                 f,

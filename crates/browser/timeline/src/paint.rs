@@ -76,6 +76,7 @@ pub fn paint(
     painter.draw_diamonds();
     painter.faults();
     painter.violations();
+    painter.first_difference();
     painter.dropped_part();
     painter.labels();
     painter.chosen();

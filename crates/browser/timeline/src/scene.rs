@@ -52,6 +52,8 @@ pub struct Scene {
     pub is_for_file: bool,
     /// The instant from which on the guarantees are not checked, if there is one.
     pub unjudged_since: Option<Instant>,
+    /// The instant at which an edit first decides otherwise than Raft, if there is one.
+    pub first_difference: Option<Instant>,
     /// The selection.
     pub chosen: Option<Subject>,
     /// The thing under the pointer.
@@ -146,6 +148,7 @@ impl Scene {
             playhead: None,
             is_for_file: false,
             unjudged_since: None,
+            first_difference: None,
             chosen: None,
             hovered: None,
             tree: RunTree::default(),

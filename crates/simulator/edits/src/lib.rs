@@ -36,10 +36,10 @@ mod subject;
 mod switches;
 mod verdict;
 
-pub use difference::{FirstDifference, first_difference};
+pub use difference::first_difference;
 pub use judge::judge;
 pub use situations::Cost;
 pub use story::main_events;
 pub use switches::judge_without;
-pub use trace::edits::{EditError, TEXT_BYTES_MAX, own_text, parse};
+pub use trace::edits::{EditError, FirstDifference, TEXT_BYTES_MAX, own_text, parse};
 pub use verdict::{Effort, Finding, Searched, SearchedStates, Stall, Verdict, Way};

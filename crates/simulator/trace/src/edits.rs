@@ -2,10 +2,12 @@
 //!
 //! A file stores only the operations of an edit. Its text is made from these, so the label of a run cannot differ from what runs.
 
+mod difference;
 mod parse;
 
 use raft_core::{Edit, EditOperation, Edits, Operator, ValueKind};
 
+pub use self::difference::{DifferenceSearch, FirstDifference};
 pub use self::parse::{EditError, TEXT_BYTES_MAX, own_text, parse};
 
 /// How tightly a part of an expression holds together. A part needs parentheses inside one that holds more tightly.

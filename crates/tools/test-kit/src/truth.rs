@@ -1,6 +1,6 @@
 //! The true states of simulated nodes over time, against which tests hold the claims of the page.
 
-use raft_core::{Configuration, Instant, NodeId, Standing};
+use raft_core::{Configuration, Edits, Instant, Line, NodeId, Standing};
 
 /// Every state that each node has had. A test chooses how much of a node the state `S` keeps.
 pub struct Truth<S>(Vec<Vec<(Instant, Option<S>)>>);
@@ -68,6 +68,14 @@ pub fn voter_sets(configuration: &Configuration) -> Vec<Vec<NodeId>> {
 /// Returns how many voters a decision needs. `is_halved` says that the rule for majorities is off.
 pub fn needed(voters: usize, is_halved: bool) -> usize {
     if is_halved { (voters / 2).max(1) } else { voters / 2 + 1 }
+}
+
+/// Returns how many voters a decision by this line needs, for nodes with these edits.
+pub fn needed_by(line: Line, edits: &Edits, voters: usize, is_halved: bool) -> usize {
+    let edited = edits
+        .of(line)
+        .map(|edit| edit.decide(&[voters as u64]).max(1).min(voters as u64 + 1));
+    edited.map_or(needed(voters, is_halved), |count| count as usize)
 }
 
 /// Reports whether these nodes suffice for a decision. It does not use the core's own count.

@@ -117,6 +117,9 @@ pub fn violation_text(guarantee: Guarantee, node: Option<NodeId>, rival: Option<
         (Guarantee::OneVoteATerm, Some(node)) => {
             return format!("Wrong step: {node} does not keep its vote for the whole term.");
         }
+        (Guarantee::CommitsInTime, _) => {
+            return "Stuck: a majority runs and is connected, but no write gets through.".to_owned();
+        }
         _ => {}
     }
     let (is_step, guarantee) = (restates_rule(guarantee), guarantee.name());

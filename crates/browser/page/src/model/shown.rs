@@ -138,9 +138,7 @@ impl Model {
     pub(super) fn follow_shown_rules(&mut self) {
         let ablation = &self.panel.ablation;
         if let Some(past) = &mut self.shown.past {
-            past.cluster.has_lacked_rule = ablation.has_lacked_rule;
-            past.cluster.rules = ablation.rules;
-            past.cluster.set_edits(&ablation.edits);
+            past.cluster.follow(ablation);
         } else {
             self.live.has_lacked_rule = ablation.has_lacked_rule || self.live.rules != Rules::default();
         }

@@ -283,6 +283,7 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         | C::Unfinished
         | C::Cancelled
         | C::Stretched { .. }
+        | C::Edited(_)
         | C::Unseen => return Vec::new(),
     };
     vec![only]

@@ -7,6 +7,7 @@ mod citations;
 mod claims;
 mod colours;
 mod dares;
+mod edited_runs;
 mod harms;
 mod monkey;
 mod node_names;

@@ -104,7 +104,7 @@ impl Tab {
             }
         }
         if let Some(shown) = &mut self.shown {
-            shown.set_rules(self.panel.ablation.rules);
+            shown.follow(&self.panel.ablation);
         }
     }
 

@@ -44,9 +44,14 @@ impl Run {
         !self.rules_off(Instant::NEVER).is_empty()
     }
 
-    /// Returns the edits that its nodes follow.
+    /// Returns its edits.
     pub(crate) fn edits(&self) -> &Edits {
         &self.checked_run.tape.ablations.edits
+    }
+
+    /// Returns those that they follow at an instant.
+    pub(crate) fn edits_at(&self, at: Instant) -> Edits {
+        self.checked_run.tape.ablations.edits_at(at)
     }
 
     /// Reports whether it has any.
@@ -156,6 +161,7 @@ impl Recording {
         Ablation {
             rules: self.view.rules,
             edits: run.edits().clone(),
+            follows_edits: !run.edits_at(at).is_empty(),
             has_lacked_rule: !ablations.until(at).is_empty(),
             label: run.ablation_label(),
             finding: run.ablated_violation().map(|at| run.finding(at)),

@@ -5,7 +5,8 @@ use std::rc::Rc;
 
 use node::protocol::{NodeEvent, Status};
 use page_protocol::{ElectionAccount, FromRecorder, LIVE};
-use raft_core::{Duration, Event, FollowReason, Instant, LeadershipEvent, NodeId, Role, Standing, Term};
+use raft_core::{Duration, Event, FollowReason, Instant, LeadershipEvent, Line, NodeId, Role, Rules, Standing, Term};
+use story::quorum::Threshold;
 use timeline::Span;
 use trace::RunEventKind;
 
@@ -82,7 +83,7 @@ impl Recording {
     fn rivals(&self, winner: NodeId, term: Term, at: Instant) -> Vec<NodeId> {
         let run = self.run_at(self.run_shown(), at);
         // With all rules and all data, a term has one leader.
-        let has_violation = !run.checked_run.report().violations.is_empty();
+        let has_violation = run.is_edited() || !run.checked_run.report().violations.is_empty();
         let reigns = has_violation
             .then(|| run.event_index.reigns(Instant(0)))
             .into_iter()
@@ -125,9 +126,10 @@ impl Recording {
                 _ => None,
             });
             let voters = run.event_index.voters(node, won).len();
+            let needed = Threshold::of(Line::VotesNeeded, Rules::default(), &run.edits_at(won)).needed(voters);
             let mut claims = stood.flatten().map_or_else(
                 || pre_candidacy(&decisions, node, won),
-                |own| candidacy(&decisions, node, own, voters),
+                |own| candidacy(&decisions, node, own, needed),
             );
             if stood.flatten() != Some(term) {
                 claims.push(self.why_no_candidate(&decisions, node, (term, won), chooser.is_some()));
@@ -240,8 +242,8 @@ fn chooser(decisions: &[Decision], winner: NodeId, term: Term) -> Option<NodeId>
 }
 
 /// Says how many votes a candidate got, and why nodes refused theirs.
-fn candidacy(decisions: &[Decision], node: NodeId, own: Term, voters: usize) -> Vec<ElectionClaim> {
-    let (mut count, mut answers) = ((0, voters / 2 + 1), BTreeMap::new());
+fn candidacy(decisions: &[Decision], node: NodeId, own: Term, needed: usize) -> Vec<ElectionClaim> {
+    let (mut count, mut answers) = ((0, needed), BTreeMap::new());
     for (_, voter, event) in decisions {
         match *event {
             Event::VoteCounted {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
 use node::codec;
-use page_protocol::{Check, Finding, FromRecorder, Harm, LIVE, RunId};
+use page_protocol::{Check, Finding, FromRecorder, Harm, LIVE, RunId, restates_rule};
 use raft_core::{Duration, Instant};
 use story::journal::{Author, ToldAct, just_before};
 use story::{Claim, Recall, Teller, ToldRun};
@@ -108,7 +108,9 @@ impl Recording {
         let is_last = |at: &Instant| acts.last().is_none_or(|(acted, _)| at > acted) && *at <= run.end();
         // The link to a dare goes on to the harm, as its sender has seen it.
         let is_dare = run.linked.is_some() && run.has_acts_of(Author::Lesson) && run.has_acts_of(Author::Person);
-        let violation = run.first_violation().map(|violation| violation.at);
+        // An edit can take wrong steps for ever without harm.
+        let violation = (run.first_violation()).filter(|first| !(run.is_edited() && restates_rule(first.guarantee)));
+        let violation = violation.map(|violation| violation.at);
         let harms = run.harms();
         // After a wrong step, the story goes on to the harm.
         let violation = violation.filter(|at| is_last(at) && !is_dare && harms.iter().all(|(harmed, _)| harmed <= at));
@@ -237,6 +239,9 @@ impl Recording {
         let parts = Vec::from_iter(self.lineage(run, until).filter(|(_, until)| *until >= after));
         let first = parts.last().map_or(run, |(first, _)| first);
         let (mut teller, nodes) = self.teller_at(first, after);
+        if let Some((since, edits)) = run.checked_run.tape.ablations.edited() {
+            teller.set_edits(since, edits);
+        }
         let (earlier, journal) = (
             self.journal(first, Some(after), after),
             self.journal(run, Some(after), until),
@@ -275,7 +280,6 @@ impl Recording {
         let moment = run.checked_run.tape.cluster_at(at);
         let count = moment.nodes.iter().map(|(id, _)| id.0).max();
         let mut teller = Teller::new(at, count.unwrap_or_default());
-        teller.set_edits(run.edits());
         for (id, running) in &moment.nodes {
             if let Some(mut node) = running
                 .as_ref()
@@ -348,6 +352,11 @@ impl Recording {
             (first..=until).contains(at) && asked.is_none_or(|began| *at < began) && !is_closing
         });
         story::harm::tell(&mut episodes, findings);
+        if run.is_edited() {
+            let mut statements = run.edit_statements();
+            statements.retain(|(at, _)| (first..=until).contains(at) && asked.is_none_or(|began| *at < began));
+            story::edited::tell(&mut episodes, statements);
+        }
         story::keep_last_episodes(&mut episodes, EPISODES_MAX);
         let leaves_link = run.linked.as_ref().map_or_else(
             || self.lineage(run, until).any(|(part, _)| part.linked.is_some()),

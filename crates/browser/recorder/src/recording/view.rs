@@ -248,7 +248,7 @@ impl Recording {
         let moment = self.run_at(run, at).checked_run.tape.cluster_at(at);
         let mut cluster = Cluster::of_nodes(self.described_nodes(run, &moment, at, None));
         cluster.set_rules(self.rules_at(run, &moment));
-        cluster.set_edits(run.edits());
+        cluster.set_edits(&run.edits_at(at));
         cluster
     }
 
@@ -266,7 +266,7 @@ impl Recording {
             shown,
             viewpoint: self.journal(run, None, at).viewpoint(at),
             rules: self.rules_at(run, &moment),
-            edits: run.edits().clone(),
+            edits: run.edits_at(at),
             timeout_max: timing_of(&moment).election_max,
             label: run.label(),
             node_names: run.node_names.clone(),
@@ -300,7 +300,8 @@ impl Recording {
         let mut nodes = shown_nodes::nodes(moment, &under_way, |node| self.disk_at(run, node, moment.at), before);
         // The timeline of a scenario also has the commits that its rollbacks have undone.
         let mut running = moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
-        if run.scenario.is_none() || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {
+        let has_no_rollback = run.scenario.is_none() || run.is_edited();
+        if has_no_rollback || running.next().is_some_and(|node| node.epoch() == Epoch::default()) {
             for node in &mut nodes {
                 let as_leader = self.run_at(run, at).event_index.committed_by(node.id, moment.at);
                 node.committed = as_leader.max(self.committed_before_crash(run, node, moment.at).unwrap_or_default());

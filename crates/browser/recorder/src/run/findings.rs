@@ -192,6 +192,7 @@ impl Run {
     pub(super) fn inherit_evidence(&mut self, before: &Run, at: Instant) {
         self.failed_elsewhere = before.failed_elsewhere.clone().filter(&|then| then <= at);
         self.evidence = before.evidence.until(at);
+        self.inherit_edited_steps(before, at);
         let has_calls = before.is_own && before.checked_run.report().calls_unjudged.is_none();
         if before.branch.is_none() && !has_calls {
             self.evidence.forget_calls();

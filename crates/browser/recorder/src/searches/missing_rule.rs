@@ -37,7 +37,7 @@ impl Searches {
             .filter(|search| search.of == (run.id, at))
             .unwrap_or_else(|| Search {
                 of: (run.id, at),
-                schedule: schedule_of(recording, run),
+                schedule: schedule_of(recording, run, run.end()),
                 trials: run.rules_off(at).into_iter().rev().map(Some).chain([None]).collect(),
                 task: None,
                 repeated: None,
@@ -57,7 +57,7 @@ impl Searches {
 fn continue_trial(recording: &Recording, search: &mut Search) -> Option<()> {
     let restored = *search.trials.last()?;
     if search.task.is_none() {
-        let work = repeat(recording, &search.schedule, restored.as_slice(), 1.0)?;
+        let work = repeat(recording, &search.schedule, restored.as_slice())?;
         search.task = Some(Task::new("", |yielder| work(yielder)));
     }
     let Some(runs) = search.task.as_mut()?.resume() else {

@@ -1,4 +1,4 @@
-//! The schedule of an ablated run: everything that was done to it since a rule was first off. It can run again with other rules.
+//! The schedule of an edited or ablated run: everything that was done to it since it first left Raft. It can run again with other rules.
 //!
 //! Branches and scenarios repeat exactly. Of real nodes, only the inputs are known: the schedule takes the faults and calls from them, and
 //! the simulator supplies its own delays and random timeouts.
@@ -9,13 +9,13 @@ use std::rc::Rc;
 use node::protocol::Request;
 use node::{Node, NodeInput, Step};
 use page_protocol::RunId;
-use raft_core::{Duration, Instant, NodeId, Options, Rule, Rules};
+use raft_core::{Duration, Edits, Instant, NodeId, Options, Rule, Rules};
 use sim::{Move, Scenario};
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TapeSegment};
-use trace::{ClientEvent, InProgress, UserAction};
+use trace::{ClientEvent, InProgress, SimulatedFault, UserAction};
 
 use crate::recording::Recording;
-use crate::run::Run;
+use crate::run::{Mark, Run};
 use crate::task::Yielder;
 
 /// The longest part of a recorded run that is repeated, in microseconds, and the most client calls in it.
@@ -54,19 +54,13 @@ struct Leg {
     seed: u64,
     /// Whether it continues what was in progress. Branches of earlier versions do not.
     takes_over: bool,
-    acts: Vec<(Instant, UserAction)>,
+    /// An act of a branch has its mark, so that the story tells it in the same way.
+    acts: Vec<(Instant, UserAction, Option<Mark>)>,
 }
 
-impl Schedule {
-    /// Returns how many runs one repetition has.
-    pub(super) fn runs(&self) -> usize {
-        self.legs.len() + usize::from(matches!(self.start, Start::Scenario(..)))
-    }
-}
-
-/// Returns the schedule of an ablated run.
-pub(super) fn schedule_of<'a>(recording: &'a Recording, mut run: &'a Run) -> Schedule {
-    let (mut legs, mut until) = (Vec::new(), run.end());
+/// Returns the schedule of such a run up to an instant.
+pub(super) fn schedule_of<'a>(recording: &'a Recording, run: &'a Run, mut until: Instant) -> Schedule {
+    let (mut legs, mut run) = (Vec::new(), recording.run_at(run, until));
     let (start, is_exact) = loop {
         if let Some(scenario) = &run.scenario {
             break (Start::Scenario(run.name.clone(), Box::new(scenario.clone())), true);
@@ -90,9 +84,12 @@ pub(super) fn schedule_of<'a>(recording: &'a Recording, mut run: &'a Run) -> Sch
             until,
             seed: branch.seed,
             takes_over: branch.in_progress.is_some(),
-            acts: branch.acts.iter().filter(|(at, _)| *at <= until).cloned().collect(),
+            acts: (branch.acts.iter().zip(&branch.marks))
+                .filter(|((at, _), _)| *at <= until)
+                .map(|((at, act), mark)| (*at, act.clone(), Some(*mark)))
+                .collect(),
         });
-        if parent.rules_off(from).is_empty() {
+        if parent.rules_off(from).is_empty() && parent.edits_at(from).is_empty() {
             break (
                 Start::Run(parent.id, branch.frames.clone(), branch.in_progress.clone()),
                 true,
@@ -104,18 +101,20 @@ pub(super) fn schedule_of<'a>(recording: &'a Recording, mut run: &'a Run) -> Sch
     Schedule { start, legs, is_exact }
 }
 
-/// Returns the work that runs a schedule with the rules in `restored` always on; `None` if its start is no longer available.
+/// Returns the work that runs a schedule without edits, and with the rules in `restored` always on; `None` if its start is no longer available.
 ///
-/// The work returns runs without numbers, each a branch of the one before. `share` is its part of the whole task, from 0 to 1.
+/// The work returns runs without numbers, each a branch of the one before.
 pub(super) fn repeat(
     recording: &Recording,
     schedule: &Schedule,
     restored: &[Rule],
-    share: f64,
 ) -> Option<impl AsyncFnOnce(Rc<Yielder>) -> Vec<Run> + use<>> {
     let restore = |rules: Rules| restored.iter().fold(rules, |rules, rule| rules.with(*rule, true));
     let Schedule { start, mut legs, .. } = schedule.clone();
-    for (_, act) in legs.iter_mut().flat_map(|leg| &mut leg.acts) {
+    let edits = |act: &UserAction| matches!(act, UserAction::Simulate(SimulatedFault::Edit(_)));
+    legs.iter_mut()
+        .for_each(|leg| leg.acts.retain(|(_, act, _)| !edits(act)));
+    for (_, act, _) in legs.iter_mut().flat_map(|leg| &mut leg.acts) {
         if let UserAction::SetRules(rules) = act {
             *rules = restore(*rules);
         }
@@ -123,6 +122,7 @@ pub(super) fn repeat(
     let (scenario, mut first) = match start {
         Start::Scenario(name, mut scenario) => {
             scenario.settings.rules = restore(scenario.settings.rules);
+            scenario.settings.edits = Edits::default();
             for (_, next) in &mut scenario.moves {
                 if let Move::TakeOver(rules, _) = next {
                     *rules = restore(*rules);
@@ -132,10 +132,14 @@ pub(super) fn repeat(
         }
         Start::Run(id, frames, in_progress) => {
             let leg = legs.first_mut()?;
-            let parent = recording.runs.get(&id).filter(|parent| parent.first() <= leg.from)?;
+            let parent = recording
+                .runs
+                .get(&id)
+                .filter(|parent| parent.first() <= leg.from && parent.edits_at(leg.from).is_empty())?;
             let rules = recording.rules_at(parent, &parent.checked_run.tape.cluster_at(leg.from));
             if restore(rules) != rules {
-                leg.acts.insert(0, (leg.from, UserAction::SetRules(restore(rules))));
+                leg.acts
+                    .insert(0, (leg.from, UserAction::SetRules(restore(rules)), None));
             }
             (
                 None,
@@ -157,7 +161,7 @@ pub(super) fn repeat(
             });
             let Some(mut run) = first.take().or(next) else { break };
             yielder.continue_from(yielder.done());
-            let share = (share / legs.len() as f64).min(1.0 - yielder.done());
+            let share = (1.0 / legs.len() as f64).min(1.0 - yielder.done());
             leg.carry_out(&mut run, &yielder, share).await;
             runs.push(run);
         }
@@ -171,7 +175,7 @@ impl Leg {
         run.name.clone_from(&self.name);
         let whole = self.until.since(self.from).0.max(1) as f64;
         let mut reached = self.from;
-        let acts = self.acts.iter().map(|(at, act)| (*at, Some(act)));
+        let acts = self.acts.iter().map(|(at, act, mark)| (*at, Some((act, *mark))));
         for (at, act) in acts.chain([(self.until, None)]) {
             loop {
                 reached = at.clamp(reached, reached + SLICE);
@@ -181,8 +185,10 @@ impl Leg {
                     break;
                 }
             }
-            if let Some(act) = act {
-                run.act(act);
+            match act {
+                Some((act, Some(mark))) => run.act_with(mark, act),
+                Some((act, None)) => run.act(act),
+                None => {}
             }
         }
     }
@@ -221,7 +227,9 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
         until,
         seed: from.0,
         takes_over: true,
-        acts: with_recorded_actions(run, acts, from, until),
+        acts: Vec::from_iter(
+            (with_recorded_actions(run, acts, from, until).into_iter()).map(|(at, act)| (at, act, None)),
+        ),
     }
 }
 

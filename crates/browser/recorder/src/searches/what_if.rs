@@ -5,6 +5,7 @@
 
 mod changes;
 mod same_moves;
+mod with_raft;
 
 use node::protocol::MessageSummary;
 use raft_core::{Duration, Instant, NodeId};
@@ -13,6 +14,7 @@ use story::requests::{Offer, Pair, Passage, Still};
 use story::what_if::{Change, Ending, Hindrance, Kind, Outcome};
 use story::{Claim, Sentence};
 
+pub(crate) use self::with_raft::{compare_with_raft, continue_with_raft};
 use crate::recording::{Recording, closes, violation_of};
 use crate::run::Run;
 
@@ -28,6 +30,8 @@ pub(crate) struct WhatIfs<'a> {
     recording: &'a Recording,
     run: &'a Run,
     passage: &'a Passage,
+    /// The instant from which the same moves with Raft have a story of their own, while they are compared.
+    twin_from: Option<Instant>,
 }
 
 impl<'a> WhatIfs<'a> {
@@ -41,6 +45,7 @@ impl<'a> WhatIfs<'a> {
             recording,
             run,
             passage,
+            twin_from: None,
         })
     }
 
@@ -102,6 +107,10 @@ impl<'a> WhatIfs<'a> {
     pub(crate) fn branch(&self, change: Change) -> Result<Run, String> {
         if let Change::With(rule) = change {
             return Ok(self.with_rule(rule).ok_or(GONE)?);
+        }
+        if change == Change::AllRules {
+            // The reader of a link repeats the run, so the link needs only a branch that names the change.
+            return Ok(self.begin(self.passage.until));
         }
         let (at, acts) = self.actions_of(change).ok_or(GONE)?;
         let mut branch = self.begin(at);
@@ -204,7 +213,9 @@ impl<'a> WhatIfs<'a> {
     /// Returns the instant from which a what-if has a story of its own. One that repeats the whole branch of the passage is equal to it
     /// before the passage.
     fn fork(&self, branch: &Run) -> Instant {
-        if branch.branched_from == self.run.branched_from {
+        if let Some(from) = self.twin_from {
+            from
+        } else if branch.branched_from == self.run.branched_from {
             just_before(self.passage.from)
         } else {
             branch.left()

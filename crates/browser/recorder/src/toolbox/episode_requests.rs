@@ -8,7 +8,7 @@ use story::what_if::Change;
 use crate::files::link_to_passage;
 use crate::recording::Recording;
 use crate::run::Run;
-use crate::searches::what_if::WhatIfs;
+use crate::searches::what_if::{WhatIfs, compare_with_raft, continue_with_raft};
 
 /// Answers an encoded [`EpisodeRequest`].
 pub(crate) fn answer(recording: &mut Recording, number: u32, request: &[u8]) {
@@ -35,6 +35,7 @@ fn carry_out(recording: &mut Recording, request: EpisodeRequest) -> Result<Vec<u
         }
         EpisodeRequest::Offer(passage, kind) => codec::encode(&WhatIfs::of(recording, &passage)?.offer(kind)),
         EpisodeRequest::LetWin(passage, node) => codec::encode(&WhatIfs::of(recording, &passage)?.let_win(node)),
+        EpisodeRequest::Compare(passage, Change::AllRules) => codec::encode(&compare_with_raft(recording, &passage)?),
         EpisodeRequest::Compare(passage, change) => {
             let what_ifs = WhatIfs::of(recording, &passage)?;
             codec::encode(&with_branch(&what_ifs, change, |branch| what_ifs.pair(branch, change))?)
@@ -42,6 +43,7 @@ fn carry_out(recording: &mut Recording, request: EpisodeRequest) -> Result<Vec<u
         EpisodeRequest::Continue(passage, change) => {
             let what_ifs = WhatIfs::of(recording, &passage)?;
             let id = match what_ifs.linked(change) {
+                _ if change == Change::AllRules => continue_with_raft(recording, &passage)?,
                 Some(branch) => branch.id,
                 None => recording.add_branch(what_ifs.branch(change)?)?,
             };

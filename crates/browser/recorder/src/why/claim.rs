@@ -51,6 +51,8 @@ pub enum Claim {
     Altered(Alteration),
     /// The node's election timer ran out, after so long.
     TimedOut(NodeId, Duration),
+    /// Likewise in an edited run, where a message of a leader need not restart it.
+    RanOut(NodeId, Duration),
     /// A person ended the node's election timer.
     TimerFired(NodeId),
     /// A client called an operation.
@@ -197,6 +199,10 @@ pub enum Claim {
     LacksCopies(NodeId, LogIndex, Tally),
     /// A majority has the leader's entry, but it is of this earlier term.
     OfEarlierTerm(NodeId, LogIndex, Term),
+    /// Likewise in an edited run, where the leader's count need not be a majority.
+    CountedInEarlierTerm(NodeId, LogIndex, Term),
+    /// The leader counts enough copies of the entry, and its edit of `may_commit` has not committed it.
+    HeldByEdit(NodeId, LogIndex),
     /// The node does not know yet that a leader has committed an entry.
     NotTold(NodeId, LogIndex, NodeId),
     /// The node has not applied an entry that pushes an item.

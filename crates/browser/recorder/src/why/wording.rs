@@ -63,6 +63,11 @@ impl Display for Claim {
                     timer_ms(*timeout)
                 )
             }
+            Claim::RanOut(node, timeout) => write!(
+                f,
+                "The election timer of {node} ran out after {} ms.",
+                timer_ms(*timeout)
+            ),
             Claim::TimerFired(node) => write!(f, "The election timer of {node} was ended by hand."),
             Claim::Called(operation) => write!(f, "A client called “{}”.", name(operation)),
             Claim::WasAsked(node, request) => write!(f, "{node} got this request: {request}"),
@@ -306,6 +311,14 @@ impl Display for Claim {
             Claim::OfEarlierTerm(leader, index, term) => write!(
                 f,
                 "A majority has entry {index}, but it is from {term}: {leader} commits it only together with an entry of its own term."
+            ),
+            Claim::CountedInEarlierTerm(leader, index, term) => write!(
+                f,
+                "{leader} counts enough copies of entry {index}, but it is from {term}, and waits for an entry of the leader’s own term."
+            ),
+            Claim::HeldByEdit(leader, index) => write!(
+                f,
+                "{leader} counts enough copies of entry {index}, but the edited line “may_commit” has not agreed."
             ),
             Claim::NotTold(node, index, leader) => {
                 write!(

@@ -266,7 +266,7 @@ fn added_nodes_stay_when_their_start_is_dropped() {
 }
 
 #[test]
-fn with_and_without_repeats_requests_and_options() {
+fn the_same_moves_with_the_rule_repeat_requests_and_options() {
     let features = Features::default().with(Feature::StretchTimeouts, false);
     let acts = [
         (5, UserAction::SetRules(Rules::without(Rule::PersistVote))),
@@ -276,14 +276,8 @@ fn with_and_without_repeats_requests_and_options() {
         (20, transfer(4)),
     ];
     let mut page = in_files(live_run(30, &acts).concat());
-    page.wants(Request::WithAndWithout);
-    page.post([]);
-    page.frame();
-    let twin = page.recording.panel().iter().find_map(|part| match part {
-        FromRecorder::Comparison(Some(comparison)) => Some(comparison.run),
-        _ => None,
-    });
-    let twin = page.look_in(twin.unwrap().0, 2_800_000);
+    let twin = crate::rules::with_all_rules(&mut page, Instant(2_900_000));
+    let twin = page.look_in(twin.0, 2_800_000);
     assert_eq!((twin.options.features, twin.options.priority(NodeId(2))), (features, 7));
     assert_eq!((status(&twin, 4).role, twin.calls.len()), (Role::Leader, 2));
 }

@@ -1,14 +1,18 @@
-//! Runs without a rule of Raft: their label, their violation, and the same schedule with all rules.
+//! Runs without a rule of Raft: their label, their violation, and the same moves with all rules.
 
 use netem::LinkSettings;
-use node::{Node, NodeConfig, NodeOutbox};
+use node::{Node, NodeConfig, NodeOutbox, codec};
 use page_protocol::{
-    Ablation, ConfirmableAction, ExportKind, FromRecorder, LIVE, Request, RunId, RunSummary, ToRecorder,
+    Ablation, Answer, ConfirmableAction, ExportKind, FromRecorder, LIVE, Question, Request, RunId, RunSummary,
+    ToRecorder,
 };
 use raft_core::{
     COMPACT_AFTER_ENTRIES, Config, EmptyDisk, Features, Instant, NodeId, Options, Role, Rule, Rules, Timing,
 };
 use sim::{Move, World, ablations, file};
+use story::ToldRun;
+use story::requests::{EpisodeRequest, Pair, Passage};
+use story::what_if::{Change, Ending};
 use test_kit::page::{Page, files, notices, scenario, shown};
 use test_kit::part;
 use test_kit::runs::{members, tape_with};
@@ -17,7 +21,6 @@ use trace::tape::{NodeSegment, TapeSegment};
 
 const LABEL: &str = "ablated: without “store the vote on disk”";
 const FINDING: &str = "The rule “store the vote on disk” (Raft §5.2, figure 2) would have prevented this violation.";
-const OUTCOME: &str = "the upper run violates Recovered Whole; the lower run keeps all guarantees";
 
 fn ablation(page: &Page) -> Ablation {
     part!(page, Ablation)
@@ -37,12 +40,46 @@ fn settles(page: &mut Page) -> Vec<FromRecorder> {
     page.frame_at(1_000.0)
 }
 
-/// Presses *With and without*, and returns the run with all rules and the outcome.
-fn with_and_without(page: &mut Page) -> (RunId, String) {
-    page.wants(Request::WithAndWithout);
+/// Returns the recorder's answer to a request about episodes.
+fn ask(page: &mut Page, request: &EpisodeRequest) -> Vec<u8> {
+    let question = Question::Episode(codec::encode(request));
+    page.receive(ToRecorder::Ask { number: 0, question });
+    let answer = settles(page).into_iter().find_map(|message| match message {
+        FromRecorder::Answer { answer, .. } => Some(answer),
+        _ => None,
+    });
+    match answer {
+        Some(Answer::Bytes(bytes)) => bytes,
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Returns the whole story of the shown run.
+fn whole(page: &mut Page) -> Passage {
+    let told: ToldRun = codec::decode(&ask(page, &EpisodeRequest::Story)).unwrap();
+    Passage::whole(told.run, &told.episodes, told.until).unwrap()
+}
+
+/// Presses *The same moves with the rule*, and returns the guarantee that the shown run violates. With the rule, all of them hold.
+fn violated_only_without(page: &mut Page) -> &'static str {
+    let (request, before) = (EpisodeRequest::Compare(whole(page), Change::AllRules), runs(page));
+    let Ending { real, other } = codec::decode::<Pair>(&ask(page, &request)).unwrap().ending;
+    assert_eq!((other.is_judged, other.violation, other.harm), (true, None, None));
+    assert_eq!(runs(page), before, "a comparison stores nothing");
+    real.violation.expect("a violation").name()
+}
+
+/// Goes on in those moves up to an instant, and returns their run.
+pub(crate) fn with_all_rules(page: &mut Page, until: Instant) -> RunId {
     settles(page);
-    let comparison = part!(page, Comparison).expect("two runs are compared");
-    (comparison.run, comparison.outcome.unwrap())
+    let shown = |page: &Page| runs(page).iter().find(|run| run.is_shown).unwrap().id;
+    let passage = Passage {
+        run: shown(page),
+        until,
+        ..Passage::default()
+    };
+    ask(page, &EpisodeRequest::Continue(passage, Change::AllRules));
+    shown(page)
 }
 
 /// Returns the empty disks of three nodes that start with these rules.
@@ -203,15 +240,10 @@ fn a_live_violation_is_shown_once_and_repeated_with_all_rules() {
     page.wants(Request::LookAt(None));
     page.judge();
     assert_eq!(shown(&page.frame()), None);
-    assert_eq!(with_and_without(&mut page).1, OUTCOME);
+    assert_eq!(violated_only_without(&mut page), "Recovered Whole");
+    with_all_rules(&mut page, Instant(2_000_000));
     let runs: Vec<_> = runs(&page).into_iter().map(|run| (run.name, run.is_ablated)).collect();
-    assert_eq!(
-        runs[1..],
-        [
-            ("Live, simulated".to_owned(), true),
-            ("Live, all rules".to_owned(), false)
-        ]
-    );
+    assert_eq!(runs[1..], [("Live, all rules".to_owned(), false)]);
 }
 
 #[test]
@@ -240,20 +272,10 @@ fn the_rule_that_matters_is_found_among_several() {
 }
 
 #[test]
-fn branches_are_repeated_once_and_a_link_has_both_tracks() {
+fn a_chain_of_branches_is_repeated_with_all_rules() {
     let mut page = branched(two_candidates(forgetful()));
-    let outcome = OUTCOME.replace("Recovered Whole", "Acknowledged is Durable");
-    page.wants(Request::WithAndWithout);
-    page.wants(Request::CancelOpening);
-    settles(&mut page);
-    assert_eq!(runs(&page).len(), 5);
-    for _ in 0..2 {
-        assert_eq!(with_and_without(&mut page), (RunId(8), outcome.clone()));
-    }
-    let mut other = Page::after(1);
-    other.open_link(&page.make_text(ExportKind::Link));
-    assert_eq!(notices(&other.frame()), Vec::<&str>::new());
-    assert!(other.make_text(ExportKind::Svg).contains(&outcome));
+    assert_eq!(violated_only_without(&mut page), "Acknowledged is Durable");
+    assert_eq!(with_all_rules(&mut page, Instant(2_000_000)), RunId(8));
     let leaders = [4, 8].map(|run| {
         let nodes = page
             .look_in(run, 560_000)
@@ -271,7 +293,7 @@ fn branches_are_repeated_once_and_a_link_has_both_tracks() {
 fn without_a_rule_that_plays_no_part_both_runs_are_the_same() {
     let acts = forgetting(Rules::without(Rule::IgnoreOldSnapshot));
     let mut page = branched(acts.into_iter().chain([(900, UserAction::Crash(NodeId(1)))]));
-    let (twin, _) = with_and_without(&mut page);
+    let twin = with_all_rules(&mut page, Instant(2_500_000));
     let [without, with] = [4, twin.0].map(|run| {
         page.look_in(run, 2_500_000)
             .nodes
@@ -295,7 +317,8 @@ fn nodes_can_lack_a_rule_from_their_first_boot() {
     page.look(2_000_000);
     page.act(UserAction::Crash(NodeId(2)));
     page.act(UserAction::Start(NodeId(2)));
-    assert_eq!(with_and_without(&mut page).1, OUTCOME);
+    assert_eq!(violated_only_without(&mut page), "Recovered Whole");
+    with_all_rules(&mut page, Instant(2_000_000));
     assert!(!runs(&page).last().unwrap().is_ablated);
 }
 
@@ -308,11 +331,7 @@ fn a_scenario_is_labelled_and_repeated() {
     page.frame();
     assert!(ablation(&page).finding.unwrap().contains("wait for the flush"));
     assert!(page.make_text(ExportKind::JsonLines).contains("ablated"));
-    assert!(
-        with_and_without(&mut page)
-            .1
-            .ends_with("the lower run keeps all guarantees")
-    );
+    violated_only_without(&mut page);
 }
 
 /// `ftq explore` saves such runs. Here a node votes for two candidates.
@@ -344,12 +363,7 @@ fn a_run_of_single_moves_opens_at_its_violation_and_is_repeated() {
         finding.contains("Raft §5.2") && finding.contains("would have prevented"),
         "{finding}"
     );
-    let (_, outcome) = with_and_without(&mut page);
-    assert!(
-        outcome.starts_with("the upper run violates One Vote a Term"),
-        "{outcome}"
-    );
-    assert!(outcome.ends_with("the lower run keeps all guarantees"), "{outcome}");
+    assert_eq!(violated_only_without(&mut page), "One Vote a Term");
 }
 
 #[test]

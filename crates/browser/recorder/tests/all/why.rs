@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use node::codec;
 use page_protocol::{Answer, Explanation, ExportKind, Question, Request, ToRecorder};
-use raft_core::{Duration, Instant, LogIndex, NodeId, Role};
+use raft_core::{Duration, Features, Instant, LogIndex, NodeId, Role};
 use recorder::why::{Claim, EXAMPLES, Link, Phase, Reasons, Topic, WhichCall, explain, reasons};
 use recorder::{Recording, open_recording};
-use sim::Scenario;
+use sim::{FaultKinds, Scenario, ScenarioOptions};
 use test_kit::page::{Page, answers, posted};
 use test_kit::runs::{members, with_every_fault};
 use trace::UserAction;
@@ -69,10 +69,41 @@ fn kind(claim: &Claim) -> String {
 
 #[test]
 fn every_claim_is_true_of_the_simulator_and_has_a_translation() {
+    check_claims((0..sweep::size(1, 8)).map(with_faults), sweep::size(20, 50));
+}
+
+#[test]
+fn every_claim_is_true_in_edited_runs() {
+    let edited = |(seed, edit): (u64, &str)| {
+        let options = ScenarioOptions {
+            nodes: Some(3),
+            seconds: Some(6),
+            faults: Some(FaultKinds::parse("crash").unwrap()),
+            rate: Some(5),
+            features: Some(Features::NONE),
+            ..ScenarioOptions::default()
+        };
+        let mut scenario = Scenario::drawn(seed, options);
+        scenario.settings.delay_us += 1;
+        scenario.settings.checks_liveness = false;
+        scenario.edited(&trace::edits::parse(edit).unwrap())
+    };
+    let edits = [
+        "copies_needed = voters",
+        "may_commit = oldest_term == our_term",
+        "votes_needed = voters; copies_needed = 1",
+        "obeys_leader = their_term > our_term",
+        "retry_index = refused",
+    ];
+    check_claims((0..sweep::size(5, 40)).zip(edits.into_iter().cycle()).map(edited), 20);
+}
+
+/// Asks many questions about these runs. The answers must have at least so many kinds of claims.
+fn check_claims(scenarios: impl Iterator<Item = Scenario>, kinds_min: usize) {
     let translator = Translator::new(catalogue());
     let (mut kinds, mut wrong, mut untranslated) = (BTreeSet::new(), BTreeMap::new(), BTreeSet::new());
-    for seed in 0..sweep::size(1, 8) {
-        let scenario = with_faults(seed);
+    for scenario in scenarios {
+        let seed = scenario.settings.seed;
         let recording = open_recording(sim::file::write(&scenario).unwrap()).unwrap();
         let instants: Vec<Instant> = (1..=20).map(|step| Instant(step * 293_000)).collect();
         let asked_about = Oracle::of(&scenario, instants.iter().copied());
@@ -109,13 +140,19 @@ fn every_claim_is_true_of_the_simulator_and_has_a_translation() {
                 > 0;
             if is_new || at.0 == 293_000 * 7 {
                 let texts = texts(explain(&recording, &topic.to_string(), Some(*at)).unwrap());
-                untranslated.extend(texts.into_iter().filter(|text| !translator.translate(text).is_complete));
+                // The Rust of an edit has no translation.
+                let words = |text: &str| text.split_inclusive("edited").next().unwrap_or_default().to_owned();
+                let is_code = |text: &str| text.contains("edited: ");
+                let texts = texts
+                    .into_iter()
+                    .map(|text| if is_code(&text) { words(&text) } else { text });
+                untranslated.extend(texts.filter(|text| !translator.translate(text).is_complete));
             }
         }
     }
     assert!(wrong.is_empty(), "an example of each kind of false claim: {wrong:#?}");
     assert!(untranslated.is_empty(), "{untranslated:#?}");
-    assert!(kinds.len() >= sweep::size(20, 50), "{kinds:?}");
+    assert!(kinds.len() >= kinds_min, "{kinds:?}");
 }
 
 fn texts(explanation: Explanation) -> Vec<String> {

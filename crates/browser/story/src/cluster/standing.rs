@@ -1,6 +1,7 @@
 //! Which nodes belong to the cluster, and which of them count in a majority.
 
-use raft_core::{Configuration, Edits, LogIndex, NodeId, Role, Rules, Standing, Term};
+use page_protocol::Ablation;
+use raft_core::{Configuration, Edits, Line, LogIndex, NodeId, Role, Rules, Standing, Term};
 use trace::NonVoter;
 
 use super::{Cluster, Node};
@@ -35,17 +36,44 @@ impl Cluster {
             .weakest()
     }
 
-    /// Returns how many voters a decision needs.
+    /// Counts the running voters that follow this leader and reach it.
+    pub fn followers(&self, leader: &Node) -> Tally {
+        let follows = |node: &Node| {
+            let known = node
+                .status
+                .as_ref()
+                .filter(|_| node.is_up())
+                .and_then(|status| status.leader);
+            known == Some(leader.id) && node.term() == leader.term() && self.are_linked(node.id, leader.id)
+        };
+        self.tally_for(leader, &follows)
+    }
+
+    /// Returns how many voters the next commit needs. Without a leader, that takes an election, too, and an edit can ask more for it.
     pub fn threshold(&self) -> Threshold {
-        Threshold::of(self.rules)
+        let [votes, copies] = self.thresholds();
+        let needs_more = || {
+            let voters = self.configuration.voters().count();
+            votes.needed(voters) > copies.needed(voters) && self.nodes().all(|node| node.role() != Some(Role::Leader))
+        };
+        if !self.edits.is_empty() && needs_more() {
+            votes
+        } else {
+            copies
+        }
+    }
+
+    fn thresholds(&self) -> [Threshold; 2] {
+        [Line::VotesNeeded, Line::CopiesNeeded].map(|line| Threshold::of(line, self.rules, &self.edits))
     }
 
     /// Notes the rules that all nodes follow. The nodes do not report them.
     pub fn set_rules(&mut self, rules: Rules) {
         self.rules = rules;
         self.has_lacked_rule |= !self.follows_raft();
+        let [votes, copies] = self.thresholds();
         for node in &mut self.nodes {
-            node.threshold = Threshold::of(rules);
+            (node.vote_threshold, node.threshold) = (votes.clone(), copies.clone());
         }
     }
 
@@ -53,6 +81,28 @@ impl Cluster {
     pub fn set_edits(&mut self, edits: &Edits) {
         self.edits = edits.clone();
         self.set_rules(self.rules);
+    }
+
+    /// Notes the rules and edits of a recorded instant.
+    pub fn follow(&mut self, ablation: &Ablation) {
+        (self.has_lacked_rule, self.rules) = (ablation.has_lacked_rule, ablation.rules);
+        let none = Edits::default();
+        self.set_edits(if ablation.follows_edits { &ablation.edits } else { &none });
+    }
+
+    /// Reports whether an edit replaces this line.
+    pub fn is_edited(&self, line: Line) -> bool {
+        self.edits.of(line).is_some()
+    }
+
+    /// Reports whether a leader counts only copies that a follower has confirmed to it in its term.
+    pub fn counts_confirmations(&self) -> bool {
+        !self.is_edited(Line::MatchIndex) && !self.is_edited(Line::CountsReply)
+    }
+
+    /// Reports whether a node drops all entries after one that conflicts.
+    pub(crate) fn drops_tail(&self) -> bool {
+        (self.edits.of(Line::DropsTail)).map_or(self.rules.drop_tail_on_conflict, |edit| edit.decide(&[1]) != 0)
     }
 
     /// Reports whether the nodes follow Raft: no rule is off, and no line is edited. Each claim that assumes Raft needs this.
@@ -65,9 +115,11 @@ impl Cluster {
         self.nodes.truncate(count);
         while self.nodes.len() < count {
             let id = NodeId(self.nodes.len() as u8 + 1);
+            let [vote_threshold, threshold] = self.thresholds();
             self.nodes.push(Node {
                 standing: self.configuration.standing(id),
-                threshold: self.threshold(),
+                threshold,
+                vote_threshold,
                 ..Node::new(id)
             });
         }

@@ -1,7 +1,7 @@
 //! The sentences about a person's operations: the way of a write, and the answers.
 
 use ftqueue::{Operation, Write};
-use raft_core::{Instant, LogIndex};
+use raft_core::{Instant, Line, LogIndex};
 
 use super::claim::{Claim, Detour};
 use super::scene::{Rank, Telling};
@@ -57,7 +57,7 @@ impl Telling<'_> {
                     1,
                     Claim::CannotCommit {
                         leader: id,
-                        write,
+                        write: write.clone(),
                         index,
                         count,
                         all,
@@ -78,7 +78,18 @@ impl Telling<'_> {
                 .threshold
                 .count(&status.configuration, &|id| step.copies.contains(&id))
                 .weakest();
-            if tally.is_enough() {
+            if self.cluster.is_edited(Line::CopiesNeeded) || !self.cluster.counts_confirmations() {
+                // The leader's count need not be a majority, nor true.
+                let claim = Claim::Commits {
+                    leader: id,
+                    index,
+                    write: Some(write),
+                    copies: tally.count,
+                    all: tally.all,
+                    is_replaced: false,
+                };
+                self.draft(step.at.max(self.scene.began), term, Rank::Detail, usize::MAX, claim);
+            } else if tally.is_enough() {
                 let claim = Claim::Committed {
                     leader: id,
                     index,

@@ -47,7 +47,9 @@ impl Call {
     pub(super) fn stranded_with(&self, cluster: &Cluster) -> Option<Tally> {
         let side = cluster.side_of(self.beside.filter(|_| self.result.is_none())?);
         let here = strength(cluster, &side);
-        (!here.is_enough() && cluster.members_only().any(|node| !side.contains(&node.id))).then_some(here)
+        // An edit can let too few nodes elect a leader, or commit.
+        (!here.is_enough() && cluster.edits.is_empty() && cluster.members_only().any(|node| !side.contains(&node.id)))
+            .then_some(here)
     }
 
     /// Returns the statement that it has no result.
@@ -110,7 +112,7 @@ impl Call {
     /// Returns what happened to a successful write, unless it took the usual way.
     fn detour(&self, cluster: &Cluster) -> Option<Detour> {
         if let (Operation::Write(_), Some(shortage)) = (&self.operation, shortage(cluster)) {
-            return Some(Detour::InTime(shortage));
+            return cluster.edits.is_empty().then_some(Detour::InTime(shortage));
         }
         let (first_term, first_index) = self.entry?;
         let leader = cluster.leader().filter(|leader| leader.snapshot_index < first_index)?;
@@ -244,10 +246,10 @@ impl Calls {
         term: Term,
         from: LogIndex,
         last: LogIndex,
-        rules: Rules,
+        drops_tail: bool,
     ) -> Vec<Claim> {
         // Without this rule, the node can keep the later entries.
-        let last = if rules.drop_tail_on_conflict { last } else { from };
+        let last = if drops_tail { last } else { from };
         let of_call = |call: &Call| match (&call.operation, call.entry?) {
             (Operation::Write(write), (own, index)) if own == term && (from..=last).contains(&index) => {
                 Some(Claim::Overwrites {
@@ -259,7 +261,7 @@ impl Calls {
             _ => None,
         };
         let claims: Vec<Claim> = self.open.iter().filter_map(of_call).collect();
-        match (claims.is_empty(), rules.drop_tail_on_conflict) {
+        match (claims.is_empty(), drops_tail) {
             (true, true) => vec![Claim::Drops { node, index: from }],
             (true, false) => vec![Claim::Replaces { node, index: from }],
             (false, _) => claims,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use trace::Guarantee;
 
 use crate::diagnosis::Shortage;
+use crate::edited::OfEdit;
 use crate::journal::Setting;
 
 /// Why a node refuses its vote.
@@ -307,8 +308,7 @@ pub enum Claim {
     /// No committed configuration has the goals of the change, or the wanted node does not lead.
     Unfinished,
 
-    /// The leader is followed by `count` of `all` voters, itself included. They are a majority, unless the rule for
-    /// that is off.
+    /// The leader is followed by `count` of `all` voters, itself included. They are a majority, unless Raft is changed.
     GoesOn { leader: NodeId, count: usize, all: usize },
     /// The leader has led this term since before the episode.
     Undisturbed { leader: NodeId, term: Term },
@@ -369,6 +369,8 @@ pub enum Claim {
     Abandoned { operation: Operation, was_sent: bool },
     /// The page no longer sends the unanswered requests about the members or the leader.
     Cancelled,
+    /// A statement that only an edited run has.
+    Edited(OfEdit),
 }
 
 impl Claim {
@@ -440,6 +442,7 @@ impl Claim {
                     | Claim::ReadsStale { .. }
                     | Claim::Declines { .. }
                     | Claim::Found(_)
+                    | Claim::Edited(_)
                     | Claim::Answered { .. }
                     | Claim::Abandoned { .. }
             )
@@ -533,6 +536,7 @@ impl Claim {
             | C::Lags { node, .. } => Some(*node),
             C::Violated { node, .. } => *node,
             C::Found(finding) => finding.actor(),
+            C::Edited(statement) => statement.actor(),
             C::Links { .. }
             | C::Committed { .. }
             | C::Done { .. }

@@ -241,8 +241,10 @@ impl<'a> Telling<'a> {
                 |node: &Node| !cluster.are_linked(old.id, node.id) && confirmed_by(old, node.id) > old.last_committed();
             let (node, reach) = (old.id, cluster.tally_for(old, &accepts));
             // Without this rule, half of a change of the members can be enough.
-            let is_harmless =
-                !reach.is_enough() && !cluster.nodes().any(is_counted) && cluster.rules.commit_by_both_majorities;
+            let is_harmless = !reach.is_enough()
+                && !cluster.nodes().any(is_counted)
+                && cluster.rules.commit_by_both_majorities
+                && cluster.edits.is_empty();
             self.tell(Rank::Detail, Claim::StillBelieves { node, is_harmless });
         }
         let meaning = self.meaning(leader, lagging);

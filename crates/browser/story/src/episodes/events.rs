@@ -3,14 +3,15 @@
 use ftqueue::Operation;
 use node::protocol::MessageSummary;
 use raft_core::{
-    AppendRefusal, Configuration, Event, FollowReason, IgnoreReason, Instant, LeadershipEvent, MembershipEvent, NodeId,
-    Role, Rules, Standing, Term, VoteRefusal,
+    AppendRefusal, Configuration, Event, FollowReason, IgnoreReason, Instant, LeadershipEvent, Line, MembershipEvent,
+    NodeId, Role, Standing, Term, VoteRefusal,
 };
 
 use super::claim::{Claim, Objection};
 use super::scene::{Rank, Telling};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{has_unseen, reaches_majority, works};
+use crate::edited::OfEdit;
 use crate::flights::Flight;
 use crate::journal::ToldAct;
 use crate::members::goals;
@@ -119,7 +120,7 @@ impl Telling<'_> {
             })
         };
         let tally = |members| Tally::of(members, &|id| id == leader.id || accepts(id));
-        self.cluster.rules == Rules::default() || leader.status.iter().any(|own| tally(&own.configuration).is_enough())
+        self.cluster.follows_raft() || leader.status.iter().any(|own| tally(&own.configuration).is_enough())
     }
 
     fn follow_role(&mut self, id: NodeId, event: &Event) {
@@ -205,6 +206,10 @@ impl Telling<'_> {
                     self.scene.disturber = self.scene.disturber.or((self.told(&returned) > 0).then_some(from));
                 }
                 let newer = match reason {
+                    FollowReason::NewerTerm { .. } if self.cluster.is_edited(Line::StepsDown) => {
+                        let claim = Claim::Edited(OfEdit::StopsLeading { node: id });
+                        return self.draft(at, term, Rank::Detail, 1, claim);
+                    }
                     FollowReason::NewerTerm { .. } if self.told(&hands_over) == 0 => Some(term),
                     FollowReason::NoMajority { .. } => None,
                     _ => return,
@@ -216,6 +221,7 @@ impl Telling<'_> {
             }
             Event::ReadConfirmed { .. }
                 if matches!(self.scene.gesture.first, ToldAct::Call(Operation::Read(_)))
+                    && !self.cluster.is_edited(Line::CopiesNeeded)
                     && self.is_accepted(node, at) =>
             {
                 self.draft(at, node.term(), Rank::Detail, 1, Claim::Confirmed { leader: id });
@@ -351,7 +357,9 @@ impl Telling<'_> {
                         index: from,
                         write,
                     }],
-                    None => self.calls.overwritten(id, our_term, from, last, self.cluster.rules),
+                    None => self
+                        .calls
+                        .overwritten(id, our_term, from, last, self.cluster.drops_tail()),
                 };
                 for claim in claims {
                     // One node stands for all that drop the same entry.
@@ -390,7 +398,7 @@ impl Telling<'_> {
             && self.scene.leading.contains(&node.id)
             && let Some(request) = &self.request
             && let Some(&(named, _)) = goals(&request.body).first()
-            && let Some(claim) = change_step(node.id, named, configuration, self.cluster.rules)
+            && let Some(claim) = change_step(node.id, named, configuration, self.cluster)
         {
             self.draft(at, node.term(), Rank::Detail, 1, claim);
         }
@@ -427,8 +435,12 @@ fn breaks_tie(claim: &Claim) -> Option<(NodeId, Term)> {
 }
 
 /// Returns what a new configuration of the leader means for the node that a change names.
-fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration, rules: Rules) -> Option<Claim> {
-    let needs_both = rules.full_majority && rules.commit_by_both_majorities && rules.elect_by_both_majorities;
+fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration, cluster: &Cluster) -> Option<Claim> {
+    let rules = cluster.rules;
+    let needs_both = cluster.edits.is_empty()
+        && rules.full_majority
+        && rules.commit_by_both_majorities
+        && rules.elect_by_both_majorities;
     match (configuration.standing(node), configuration.goal(node)) {
         _ if configuration.is_joint => needs_both.then(|| Claim::BothMajorities {
             leader,
@@ -445,7 +457,7 @@ fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration, rule
 fn counted_votes(leader: &Node, votes: &[NodeId]) -> Option<(usize, usize)> {
     let status = leader.status.as_ref()?;
     let tally = leader
-        .threshold
+        .vote_threshold
         .count(&status.configuration, &|id| votes.contains(&id))
         .weakest();
     (!status.configuration.is_joint && tally.is_enough()).then_some((tally.count, tally.all))

@@ -34,7 +34,7 @@ pub enum Headline {
     LacksData,
     /// No majority can work together.
     NoMajority(Shortage),
-    /// Likewise, but the page cannot say that writes wait: a rule is off, or a node counts other voters.
+    /// Likewise, but the page cannot say that writes wait: Raft is changed, or a node counts other voters.
     FewVoters(Shortage),
 }
 
@@ -96,7 +96,7 @@ impl Headline {
             Headline::Starting => String::new(),
             Headline::Leads { count, all, .. } if count == all => String::new(),
             Headline::Leads { count, all, .. } if 2 * count <= all => {
-                format!("{count} of {all} nodes are enough only because a rule is off.")
+                format!("{count} of {all} nodes are enough only because Raft is changed.")
             }
             Headline::Leads { count, all, .. } => format!("{count} of {all} nodes take part. That is enough."),
             Headline::Election(candidate, 1) => format!("{candidate} wants to lead."),
@@ -109,7 +109,7 @@ impl Headline {
             Headline::LacksData => "A node without data waits before it votes.".to_owned(),
             Headline::FewVoters(shortage) => Headline::NoMajority(shortage).detail(),
             Headline::NoMajority(Shortage::TooFew { count: 0, .. }) => String::new(),
-            Headline::NoMajority(Shortage::TooFew { count, needed, all }) => {
+            Headline::NoMajority(Shortage::TooFew { count, needed, all } | Shortage::Edited { count, needed, all }) => {
                 format!("It needs {needed} of {all} nodes, and has {count}.")
             }
             Headline::NoMajority(Shortage::Apart) => "No node reaches more than half of the nodes.".to_owned(),
@@ -126,6 +126,7 @@ impl fmt::Display for Headline {
             Headline::OutOfReach(..) => f.write_str("The leader is out of reach"),
             Headline::NoLeader => f.write_str("No leader: an election is due"),
             Headline::LacksData => f.write_str("No leader: too few nodes have their data"),
+            Headline::FewVoters(Shortage::Edited { .. }) => f.write_str("Too few nodes for the edited Raft"),
             Headline::FewVoters(_) => f.write_str("No majority of the voters"),
             Headline::NoMajority(_) => f.write_str("No majority: new writes wait"),
         }

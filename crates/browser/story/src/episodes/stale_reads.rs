@@ -2,7 +2,7 @@
 
 use ftqueue::{Answer, Operation, Read, Write};
 use node::protocol::{NodeEvent, Reply, RequestId};
-use raft_core::{LogIndex, NodeId, Role, Rules};
+use raft_core::{LogIndex, NodeId, Role};
 use serde::{Deserialize, Serialize};
 
 use super::claim::Claim;
@@ -39,7 +39,7 @@ impl StaleReads {
             NodeEvent::Requested {
                 request,
                 operation: Some(operation @ Operation::Read(read)),
-            } if cluster.rules != Rules::default() => {
+            } if !cluster.follows_raft() => {
                 self.waiting.retain(|it| (it.node, it.request) != (id, *request));
                 let Some(node) = cluster.node(id).filter(|node| node.role() == Some(Role::Leader)) else {
                     return;

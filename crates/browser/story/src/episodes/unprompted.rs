@@ -1,7 +1,7 @@
 //! Tells what happens while no episode is open: elections, conflicting logs, late commits, stale reads, late answers and endings, a load, and the need for a recovery.
 
 use node::client::Failure;
-use raft_core::{Duration, Event, Instant, NodeId, Rules, Term};
+use raft_core::{Duration, Event, Instant, NodeId, Term};
 
 use super::calls::Call;
 use super::claim::Claim;
@@ -101,7 +101,7 @@ impl Story {
                     .is_some_and(|(_, index)| (step.first..=step.last).contains(&index))
             };
             let leader = cluster.node(step.leader)?;
-            (cluster.rules == Rules::default() || self.calls.open.iter().any(is_called))
+            (cluster.follows_raft() || self.calls.open.iter().any(is_called))
                 .then(|| commit_claims(cluster, leader, step, false))
         });
         all.find(|claims| !claims.is_empty()).unwrap_or_default()
@@ -202,7 +202,7 @@ impl Story {
                     && !self.said.dropped.is_some_and(|told| (from..=last).contains(&told)) =>
                 {
                     self.add_closed(at, "entries replaced", "", recall);
-                    for claim in self.calls.overwritten(node, our_term, from, last, cluster.rules) {
+                    for claim in self.calls.overwritten(node, our_term, from, last, cluster.drops_tail()) {
                         self.add_sentence(at, cluster.term(), claim);
                     }
                 }

@@ -55,7 +55,7 @@ pub(super) fn next_step(
                     prev_log_index,
                     prev_log_term,
                     our_term,
-                } => (prev_log_index, Some((our_term, prev_log_term))),
+                } if our_term != prev_log_term => (prev_log_index, Some((our_term, prev_log_term))),
                 // A log that is only short needs no walk.
                 AppendRefusal::Gap { prev_log_index, .. } if conflicts(cluster.node(id)?, cluster.node(leader)?) => {
                     (prev_log_index, None)

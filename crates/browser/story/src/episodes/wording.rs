@@ -401,7 +401,7 @@ fn text(claim: &Claim) -> String {
         C::GoesOn { leader, all: 1, .. } => format!("{leader} leads, and decides alone."),
         C::GoesOn { leader, count, all } if count == all => format!("{leader} leads, and all {all} nodes take part."),
         C::GoesOn { leader, count, all } if 2 * count <= *all => {
-            format!("{leader} leads with only {count} of {all} nodes, because a rule is off.")
+            format!("{leader} leads with only {count} of {all} nodes, because Raft is changed.")
         }
         C::GoesOn { leader, count, all } => format!("{leader} leads: {count} of {all} nodes are a majority."),
         C::Undisturbed { leader, .. } => format!("The cluster was not disturbed: {leader} still leads."),
@@ -452,6 +452,9 @@ fn text(claim: &Claim) -> String {
             format!("{count} of {all} is no majority. New writes wait, to avoid a mistake.")
         }
         C::NoMajority(Shortage::Apart) => "No node reaches a majority. New writes wait, to avoid a mistake.".to_owned(),
+        C::NoMajority(Shortage::Edited { count, needed, all }) => {
+            format!("Only {count} of {all} nodes can work together. The edited Raft needs {needed}.")
+        }
         C::LacksData { lost, all } => {
             format!("Data is lost on {lost} of {all} nodes. The cluster waits for a recovery.")
         }
@@ -485,6 +488,7 @@ fn text(claim: &Claim) -> String {
         C::Unseen => "This page does not see all nodes, so it cannot tell the rest.".to_owned(),
         C::Violated { guarantee, node, rival } => page_protocol::violation_text(*guarantee, *node, *rival),
         C::Found(finding) => finding.to_string(),
+        C::Edited(statement) => statement.to_string(),
     }
 }
 

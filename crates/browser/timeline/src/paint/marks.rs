@@ -245,6 +245,18 @@ impl<S: Surface> Painter<'_, S> {
         ));
     }
 
+    pub(super) fn first_difference(&mut self) {
+        let Some(at) = (self.scene.first_difference).filter(|at| (self.from..=self.until).contains(at)) else {
+            return;
+        };
+        let (x, top, y) = (self.x(at), self.layout.axis, self.layout.violations);
+        let pen = Pen::new(&self.palette.warn);
+        self.surface.rectangle(pen, [x - 0.75, top, 1.5, y + 13.0 - top]);
+        let next = self.event_index.violations.first().filter(|(then, _)| *then >= at);
+        let right = next.map_or(f64::MAX, |(then, _)| self.x(*then)).min(self.width - RIGHT);
+        self.text_within(pen, "the edit decides", x + 4.0, y + 10.0, right - x - 12.0);
+    }
+
     pub(super) fn violations(&mut self) {
         let event_index = self.event_index;
         let (from, until) = (self.from, self.until);

@@ -35,9 +35,9 @@ impl Ablations {
         }
     }
 
-    /// Notes the edits of a node. One that boots gets them only with its first input.
+    /// Notes the edits of a node. One that boots gets them only with its first input. The disk of a later crash can come first.
     pub(super) fn note_edits(&mut self, at: Instant, node: &Node) {
-        if self.edits.is_empty() && !node.core().edits().is_empty() {
+        if (self.edits.is_empty() || at < self.edited_since) && !node.core().edits().is_empty() {
             (self.edited_since, self.edits) = (at, node.core().edits().clone());
         }
     }

@@ -2,6 +2,7 @@
 
 use raft_core::{LogIndex, NodeId, Term};
 use story::cluster::{Cluster, Node};
+use story::edited::OfEdit;
 use story::requests::Still;
 use story::{Claim, headline};
 
@@ -154,7 +155,8 @@ fn news(before: &Cluster, now: &Cluster) -> Vec<String> {
     } else if term < now.term() && now.nodes().any(knows_commit) {
         sentences.push("This older entry is committed.".to_owned());
         sentences.extend(
-            has_later_commit.then(|| "A later entry of the leader’s own term has reached a majority.".to_owned()),
+            (has_later_commit && now.edits.is_empty())
+                .then(|| "A later entry of the leader’s own term has reached a majority.".to_owned()),
         );
     } else if term < now.term() && 2 * count > all && now.leader().is_some_and(|leader| leader.term() > term) {
         sentences.push("It is from an earlier term, and not yet committed.".to_owned());
@@ -180,6 +182,7 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     let rank = |position: &usize| match frames[*position].0 {
         Claim::Violated { .. }
         | Claim::Found(_)
+        | Claim::Edited(OfEdit::Decides { .. })
         | Claim::Lost { .. }
         | Claim::Overwrites { .. }
         | Claim::Drops { .. } => 0,

@@ -100,7 +100,7 @@ pub fn tally(candidate: &Node) -> Option<Tally> {
         || candidate
             .entry(status.configuration_index)
             .is_some_and(|entry| entry.term < status.term);
-    let votes = (candidate.threshold).count(&status.configuration, &|id| status.votes.contains(&id));
+    let votes = (candidate.vote_threshold).count(&status.configuration, &|id| status.votes.contains(&id));
     let is_won_otherwise = status.role == raft_core::Role::Leader && !votes.weakest().is_enough();
     (is_older && !is_won_otherwise).then(|| votes.weakest())
 }

@@ -35,7 +35,7 @@ pub struct CommitExplanation {
 pub enum Copy {
     /// The leader knows that the node has the entry on its disk.
     Counted,
-    /// The leader counts the node, although the entry is not on its disk yet. That needs a rule to be off.
+    /// The leader counts the node, although the entry is not on its disk yet. That needs a change of Raft.
     CountedEarly,
     /// The node has the entry, but it is not flushed, or the leader does not know about it yet.
     There,
@@ -51,7 +51,11 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>
     if !can_foresee(cluster) {
         explanation.reasons.retain(|reason| !reason.rests_on_rules());
         if explanation.title == CommitClaim::NoLeader {
-            explanation.title = CommitClaim::NobodyLeadsMajority;
+            explanation.title = if cluster.edits.is_empty() {
+                CommitClaim::NobodyLeadsMajority
+            } else {
+                CommitClaim::NobodyLeadsEnough
+            };
         }
     }
     if cluster.has_lacked_rule
@@ -62,7 +66,9 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>
     {
         explanation.reasons.retain(|reason| !reason.rests_on_rules());
         let is_off = cluster.rules != Rules::default();
-        explanation.reasons.push(if is_off {
+        explanation.reasons.push(if !cluster.edits.is_empty() {
+            CommitClaim::IsEdited
+        } else if is_off {
             CommitClaim::RuleIsOff
         } else {
             CommitClaim::RuleWasOff
@@ -284,7 +290,12 @@ fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) ->
     let is_counted = |node: &Node| is_stored(leader, status, node.id, index) && !node.is_rejoining() && has_it(node);
     let is_flushed = |node: &Node| node.status.as_ref().is_some_and(|its| index <= its.durable_index);
     let copy = |node: &Node| match node {
-        node if is_counted(node) && !cluster.rules.wait_for_fsync && !is_flushed(node) => Copy::CountedEarly,
+        node if is_counted(node)
+            && (!cluster.rules.wait_for_fsync || !cluster.edits.is_empty())
+            && !is_flushed(node) =>
+        {
+            Copy::CountedEarly
+        }
         node if is_counted(node) => Copy::Counted,
         node if !node.is_up() => Copy::Down,
         node if has_it(node) => Copy::There,
@@ -320,6 +331,7 @@ fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -
             copies: tally.count,
             needed: tally.needed,
         },
+        _ if !cluster.edits.is_empty() => CommitClaim::CountsEnough,
         Some(term) if term < status.term && cluster.rules.commit_own_term_only => {
             CommitClaim::OlderTerm(leader.id, term)
         }

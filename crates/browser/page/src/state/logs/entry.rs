@@ -180,6 +180,7 @@ pub fn in_general(cluster: &Cluster, node: &Node, index: LogIndex) -> Option<InG
         text: text.to_owned(),
         is_added,
         rules_off: cluster.rules.ablated(),
+        is_edited: !cluster.edits.is_empty(),
     })
 }
 

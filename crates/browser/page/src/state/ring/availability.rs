@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use raft_core::{NodeId, Role, Rules, Term};
+use raft_core::{NodeId, Role, Term};
 use story::cluster::{Cluster, Node};
 use story::diagnosis::{can_foresee, lacks_data, may_follow, shortage, takes_part};
 use story::quorum::{Majorities, Tally};
@@ -27,6 +27,8 @@ pub struct AvailabilityClaim {
     pub working: Majorities,
     /// Whether it also says that pushes wait, if there is no majority. With a rule off, fewer nodes may suffice.
     pub foresees: bool,
+    /// Whether the nodes follow an edit. They may need other numbers than a majority then, and these may not suffice.
+    pub is_edited: bool,
 }
 
 /// What working nodes and open links allow.
@@ -74,6 +76,7 @@ pub fn availability(cluster: &Cluster) -> Availability {
         condition,
         working,
         foresees: can_foresee(cluster),
+        is_edited: !cluster.edits.is_empty(),
     };
     Availability {
         is_available: match condition {
@@ -106,6 +109,7 @@ impl Display for AvailabilityClaim {
                 write!(f, "{runs} of {all} run, {hidden} not shown, {needed} needed")
             }
             (Condition::NoneHasRun, _) => f.write_str("unavailable: no node runs; pushes wait"),
+            _ if self.is_edited => f.write_str(&working),
             (Condition::TooFew | Condition::TooFewWithData | Condition::Split, _) if !self.foresees => {
                 write!(f, "no majority: {working}")
             }
@@ -155,7 +159,7 @@ pub enum Outlook {
     MayFinish,
     /// It has committed its whole log, and cannot commit entries that it appends from now on.
     NothingNew,
-    /// A rule is off, so the page cannot say.
+    /// A rule is off or a line is edited, so the page cannot say.
     Unknown,
 }
 
@@ -173,7 +177,7 @@ pub fn second_leader(cluster: &Cluster) -> Option<SecondLeader> {
         .find(|node| node.role() == Some(Role::Leader) && Some(node.id) != beside)?;
     let outlook = if leader.is_some_and(|leader| leader.term() == old.term()) {
         Outlook::SameTerm
-    } else if cluster.rules != Rules::default() {
+    } else if !cluster.follows_raft() {
         Outlook::Unknown
     } else if would_follow(cluster, old).is_enough() {
         Outlook::MayBeFollowed
@@ -198,7 +202,7 @@ impl Display for SecondLeader {
             (Outlook::SameTerm | Outlook::MayBeFollowed, _) => "a majority may still follow it",
             (Outlook::MayFinish, _) => "it can at most finish earlier writes",
             (Outlook::NothingNew, _) => "it cannot commit a new write",
-            (Outlook::Unknown, _) => "a rule is off",
+            (Outlook::Unknown, _) => "Raft is changed",
         };
         let also = if self.beside.is_some() { "also " } else { "" };
         write!(f, "{node} ({term}) {also}believes that it leads; {outlook}")

@@ -1,7 +1,7 @@
 //! The count beside a node: the votes of a candidate, or the confirmations of a leader's entry. It shows only what that node knows.
 
 use node::protocol::{MessageSummary, Status};
-use raft_core::{Instant, LogIndex, NodeId, Role, Term};
+use raft_core::{Instant, Line, LogIndex, NodeId, Role, Term};
 use story::Claim;
 use story::cluster::{Cluster, Node};
 use story::lanes::Lanes;
@@ -29,6 +29,10 @@ pub struct Count {
     pub rows: Vec<Slots>,
     /// Whether it has won or committed. A full count is not enough for an entry of an earlier term.
     pub is_decided: bool,
+    /// Whether each counted copy was confirmed. An edit can let a leader count others.
+    pub is_confirmed: bool,
+    /// Whether an edit decides if a full count commits.
+    pub is_commit_edited: bool,
 }
 
 /// One slot for each voter.
@@ -65,6 +69,11 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
                 | Claim::CannotCommit { leader, index, .. },
             ),
         ) if *leader == node.id && node.entry(*index).is_some() => {
+            (Counted::Confirmations(*index), *index <= status.commit_index)
+        }
+        (Role::Leader, Some(Claim::Commits { leader, index, .. }))
+            if !cluster.edits.is_empty() && *leader == node.id && node.entry(*index).is_some() =>
+        {
             (Counted::Confirmations(*index), *index <= status.commit_index)
         }
         (Role::Leader, _) => (Counted::Confirmations(awaited(node, status)?), false),
@@ -108,9 +117,13 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
         arrivals.retain(|(_, id)| status.configuration.voters().any(|voter| voter == *id));
         arrivals.truncate(*copies);
     }
+    let threshold = match what {
+        Counted::PreVotes | Counted::Votes => &node.vote_threshold,
+        Counted::Confirmations(_) => &node.threshold,
+    };
     let (members, sizes) = (
         &status.configuration,
-        node.threshold.count(&status.configuration, &|_| false),
+        threshold.count(&status.configuration, &|_| false),
     );
     let row = |voters: Vec<NodeId>, needed| Slots {
         filled: arrivals
@@ -132,6 +145,8 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
         term: status.term,
         rows,
         is_decided,
+        is_confirmed: cluster.counts_confirmations(),
+        is_commit_edited: cluster.is_edited(Line::MayCommit),
     })
 }
 
@@ -186,11 +201,14 @@ impl Count {
                 "stores its vote".to_owned()
             }
             Counted::Votes => format!("votes: {count}"),
-            Counted::Confirmations(_) => format!("confirmed: {count}"),
+            Counted::Confirmations(_) if self.is_confirmed => format!("confirmed: {count}"),
+            Counted::Confirmations(_) => format!("counted: {count}"),
         };
         let is_old = matches!(self.what, Counted::Confirmations(index) if node.entry(index).is_some_and(|entry| entry.term < self.term));
         let result = if self.is_decided {
             "enough".to_owned()
+        } else if self.is_commit_edited && matches!(self.what, Counted::Confirmations(_)) && count >= needed {
+            "but the edit says no".to_owned()
         } else if is_old && count >= needed {
             "but an old term".to_owned()
         } else {

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 use raft_core::Line;
-use story::cards::{Check, Code, CodeValue, RuleUse};
+use story::cards::{Check, Code, CodeValue, EditedLine, RuleUse};
 
 use super::{parts, source};
 use crate::model::searches::Row;
@@ -13,13 +13,13 @@ use crate::views::rules::open;
 
 /// Returns the rule, its conditions and its code.
 pub(super) fn in_full(rule: RuleUse) -> AnyView {
-    view! { <div class="rule-use">{words(&rule)}{checks(&rule)}{code(rule.code)}</div> }.into_any()
+    view! { <div class="rule-use">{words(&rule)}{checks(&rule)}{edited(&rule)}{code(rule.code)}</div> }.into_any()
 }
 
 /// Returns the outcome and its conditions. The rule and its code unfold.
 pub(super) fn in_short(rule: RuleUse) -> AnyView {
-    let (outcome, checks, words) = (rule.outcome.clone(), checks(&rule), words(&rule));
-    view! { <div class="rule-use"><p class="outcome">{outcome}</p>{checks}<details><summary>"The rule and its code"</summary>{words}{code(rule.code)}</details></div> }.into_any()
+    let (outcome, checks, words, edited) = (rule.outcome.clone(), checks(&rule), words(&rule), edited(&rule));
+    view! { <div class="rule-use"><p class="outcome">{outcome}</p>{checks}{edited}<details><summary>"The rule and its code"</summary>{words}{code(rule.code)}</details></div> }.into_any()
 }
 
 fn words(rule: &RuleUse) -> AnyView {
@@ -27,7 +27,9 @@ fn words(rule: &RuleUse) -> AnyView {
 }
 
 fn checks(rule: &RuleUse) -> AnyView {
-    let is_overruled = !rule.rules_off.is_empty() && !rule.is_refusal && rule.checks.iter().any(|check| !check.holds);
+    let is_overruled = (rule.is_edited || !rule.rules_off.is_empty())
+        && !rule.is_refusal
+        && rule.checks.iter().any(|check| !check.holds);
     let row = |Check {
                    holds,
                    text,
@@ -46,9 +48,24 @@ fn checks(rule: &RuleUse) -> AnyView {
     };
     view! {
         <ul class="card-checks">{rule.checks.iter().cloned().map(row).collect_view()}</ul>
-        {is_overruled.then(|| view! { <p class="bad">"It goes on all the same, because a rule is off."</p> })}
+        {is_overruled.then(|| view! { <p class="bad">"It goes on all the same, because Raft is changed."</p> })}
     }
     .into_any()
+}
+
+/// Returns the edited lines that take part, each with its values and its result.
+fn edited(rule: &RuleUse) -> AnyView {
+    let one = |line: &EditedLine| {
+        let ([edit, arguments, body], row) = (line.code(), line.edit.line());
+        view! {
+            <div class="card-code" data-edited=row.name()>
+                <pre lang="en" data-own-text=""><span>{edit}</span><span>"// "{arguments}</span><span><mark>{body}</mark></span></pre>
+                <button class="change-line" data-do="change-line" on:click=act(move || open::row(Row::Line(row)))>"Change this line"</button>
+            </div>
+            <p class="warn">{line.results()}</p>
+        }
+    };
+    rule.edited_lines.iter().map(one).collect_view().into_any()
 }
 
 fn code(all: Vec<Code>) -> AnyView {

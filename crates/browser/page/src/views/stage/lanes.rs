@@ -61,6 +61,16 @@ pub(super) fn paint(
         }
         sheet.messages(lanes);
         sheet.folds();
+        for told in model
+            .shown_story()
+            .episodes()
+            .iter()
+            .flat_map(|episode| &episode.sentences)
+        {
+            if let Some(id) = told.claim.first_difference() {
+                sheet.ring(told.at, id);
+            }
+        }
         if !axis.stretches().is_empty() {
             sheet.playhead(
                 model.shows_past().then(|| model.shown_at()),
@@ -95,6 +105,15 @@ impl Sheet<'_> {
     fn cross(&self, colour: &str, (x, y): (f64, f64), size: f64) {
         self.stroke(colour, 1.8, (x - size, y - size), (x + size, y + size));
         self.stroke(colour, 1.8, (x - size, y + size), (x + size, y - size));
+    }
+
+    /// Marks the step at which an edit first decides otherwise than Raft.
+    fn ring(&self, at: Instant, id: NodeId) {
+        self.context.set_stroke_style_str(&self.palette.bad);
+        self.context.set_line_width(2.5);
+        self.context.begin_path();
+        let _ = self.context.arc(self.axis.x(at), self.y(id), 8.0, 0.0, TAU);
+        self.context.stroke();
     }
 
     /// Draws the time of a cut behind the lanes.

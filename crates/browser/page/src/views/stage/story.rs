@@ -116,7 +116,7 @@ fn episode(episode: &Episode) -> Item {
 
 fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
     let (at, words) = (told.at, told.claim.to_string());
-    let question = why::of_sentence(told);
+    let (question, differs) = (why::of_sentence(told), told.claim.first_difference().is_some());
     let told = told.clone();
     item(format!("{} {} {words}", place.told, at.0), move || {
         let class = text(move |model| {
@@ -155,7 +155,7 @@ fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
             <li class=class hidden=is_unread>
                 <button title=title data-at=at.0.to_string() data-why=question on:click=show
                     tabindex=text(move |model| if is_current(model, place.episode) { "0" } else { "-1" }.to_owned())>
-                    <span>{words}</span>
+                    <span data-differs=differs>{words}</span>
                 </button>
                 {move || current(message).map(asking::message_button)}
                 {move || cost.filter(|_| is_asked.get()).map(|cost| view! { <small>{cost.to_string()}</small> })}

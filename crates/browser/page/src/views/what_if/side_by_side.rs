@@ -69,6 +69,11 @@ impl Subject {
         }
     }
 
+    /// Reports whether it compares a run without a rule with the same moves with it.
+    fn restores_rule(&self) -> bool {
+        matches!(self.change, Change::With(_) | Change::AllRules)
+    }
+
     /// Returns how long a step stays: until a person has read what is new in it, or has gone on from the no of a rule.
     fn wait_ms(&self, step: usize, tempo: Tempo) -> f64 {
         if self.pair.stop == Some(step) {
@@ -188,7 +193,7 @@ impl Sides {
                     lit,
                     is_calm: self.is_at_end(),
                     harm: (subject.pair.ending.real.harm)
-                        .filter(|_| side == 0 && self.is_at_end() && subject.dared_rule().is_some()),
+                        .filter(|_| side == 0 && self.is_at_end() && subject.restores_rule()),
                 })
             })
         };
@@ -233,9 +238,9 @@ impl Sides {
 
     fn side(self, side: usize) -> AnyView {
         let title = text(move |_| {
-            self.look(|it| match (side, it.dared_rule()) {
-                (0, None) => "What happened".to_owned(),
-                (0, Some(_)) => "Without the rule".to_owned(),
+            self.look(|it| match (side, it.restores_rule()) {
+                (0, false) => "What happened".to_owned(),
+                (0, true) => "Without the rule".to_owned(),
                 _ => it.question.clone(),
             })
         });
@@ -373,7 +378,7 @@ pub(crate) fn SideBySide() -> impl IntoView {
                 </button>
                 <button data-do="pair-tie" hidden=flag(move |model| !can_tie(model)) title="Use the paper’s Raft in your own cluster, and fire all timers at once"
                     on:click=tie>"Try it live"</button>
-                <button data-do="pair-another" hidden=flag(move |model| is_dare() || can_tie(model)) on:click=another>"Another what-if"</button>
+                <button data-do="pair-another" hidden=flag(move |model| sides.look(Subject::restores_rule) || can_tie(model)) on:click=another>"Another what-if"</button>
                 <button data-do="pair-go-on" hidden=flag(move |_| is_dare()) title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(sides.go_on()))>"Go on here"</button>
                 <button data-do="pair-link" on:click=act(move || sides.copy_link())>"Copy link"</button>
             </div>

@@ -1,4 +1,4 @@
-//! Leads from a rule to a run without it, and from a won dare back to the same moves with its rule.
+//! Leads from a rule to a run without it, and from such a run back to the same moves with the rule.
 
 use leptos::prelude::*;
 use page_protocol::dare_without;
@@ -11,7 +11,7 @@ use super::side_by_side;
 use crate::model::Command;
 use crate::shell::browser::{self, clipboard};
 use crate::shell::episodes::Episodes;
-use crate::shell::host::{notify, report, send};
+use crate::shell::host::{model, notify, report, send};
 use crate::shell::learn::learning::learning;
 use crate::views::common::widgets::act;
 use crate::views::share::episode_link;
@@ -41,7 +41,18 @@ async fn play_without(rule: Rule) -> Result<(), String> {
 
 /// Plays the shown run beside the same moves with Raft's own lines and all rules.
 pub(crate) fn compare_with_rule() {
-    compare_dare();
+    if model().shows_dare() {
+        return compare_dare();
+    }
+    browser::spawn(async { report(play_with_rule().await) });
+}
+
+async fn play_with_rule() -> Result<(), String> {
+    let episodes = Episodes::of_shown_run().await?;
+    if let Some(passage) = Passage::whole(episodes.run, &episodes.all, episodes.end) {
+        side_by_side::open(passage, Change::AllRules).await;
+    }
+    Ok(())
 }
 
 /// Plays the moves of the shown dare beside the same moves with its rule.
@@ -67,5 +78,5 @@ async fn moves_of_dare() -> Option<(Passage, Change)> {
     let dare = (learning().lesson).with_untracked(|view| view.as_ref()?.dare().cloned())?;
     let episodes = Episodes::of_shown_run().await.map_err(notify).ok()?;
     let passage = Passage::after(episodes.run, &episodes.all, dare.began, dare.stands_at)?;
-    Some((passage, Change::With(dare.rule()?)))
+    Some((passage, dare.rule().map_or(Change::AllRules, Change::With)))
 }

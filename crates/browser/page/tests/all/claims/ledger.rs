@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use ftqueue::Command;
 use node::Node;
 use node::protocol::{NodeEvent, Status};
-use raft_core::{Configuration, Entry, Event, Instant, LogIndex, NodeId, Payload, Role, Rule, Rules, Term};
+use raft_core::{
+    Configuration, Edits, Entry, Event, Instant, Line, LogIndex, NodeId, Payload, Role, Rule, Rules, Term,
+};
 use recorder::ScenarioCuts;
-use test_kit::truth::{Truth, is_quorum, needed};
+use test_kit::truth::{Truth, is_quorum, needed_by, voter_sets};
 use trace::{RunEvent, RunEventKind};
 
 /// A running node, or the contents of a disk.
@@ -57,6 +59,7 @@ pub(super) struct Ledger {
     members: Vec<Member>,
     /// The rules that the nodes follow.
     pub(super) rules: Rules,
+    pub(super) edits: Edits,
     /// Each rule that has been off so far.
     pub(super) ever_off: BTreeSet<Rule>,
     /// The term of each committed entry; 0 if it is unknown.
@@ -165,14 +168,32 @@ impl Ledger {
         self.members.get((id.0 as usize).wrapping_sub(1))
     }
 
-    /// Returns how many of these voters a decision needs.
-    pub(super) fn needed(&self, voters: usize) -> usize {
-        needed(voters, !self.rules.full_majority)
+    /// Returns how many of these voters a decision by this line needs.
+    pub(super) fn needed_by(&self, line: Line, voters: usize) -> usize {
+        needed_by(line, &self.edits, voters, !self.rules.full_majority)
     }
 
-    /// Reports whether these nodes suffice for a decision.
+    /// Returns how many of these voters the next commit needs. Without a leader, it needs an election, too.
+    pub(super) fn needed(&self, voters: usize) -> usize {
+        let by = |line| self.needed_by(line, voters);
+        match self.leaders().next() {
+            Some(_) => by(Line::CopiesNeeded),
+            None => by(Line::CopiesNeeded).max(by(Line::VotesNeeded)),
+        }
+    }
+
+    /// Reports whether these nodes suffice for that.
     pub(super) fn is_quorum(&self, configuration: &Configuration, has: impl Fn(NodeId) -> bool) -> bool {
-        is_quorum(configuration, !self.rules.full_majority, has)
+        if self.edits.is_empty() {
+            return is_quorum(configuration, !self.rules.full_majority, has);
+        }
+        let suffice = |voters: &Vec<NodeId>| voters.iter().filter(|id| has(**id)).count() >= self.needed(voters.len());
+        voter_sets(configuration).iter().all(suffice)
+    }
+
+    /// Reports whether the nodes follow Raft.
+    pub(super) fn is_raft(&self) -> bool {
+        self.rules == Rules::default() && self.edits.is_empty()
     }
 
     /// Notes what the files of a node that is down hold.
@@ -222,6 +243,7 @@ impl Ledger {
                 changed.insert(id);
             }
             self.rules = node.rules();
+            self.edits.clone_from(node.core().edits());
             self.ever_off.extend(self.rules.ablated());
         }
         for event in events {
@@ -247,7 +269,8 @@ impl Ledger {
                 _ => {}
             }
         }
-        if self.is_resumed {
+        // With this edit, a follower can commit what no leader has.
+        if self.is_resumed || self.edits.of(Line::FollowerCommit).is_some() {
             for state in self.members.iter().filter_map(Member::memory) {
                 let known = state.terms.iter().take(state.status.commit_index.0 as usize);
                 self.committed.extend(known.skip(self.committed.len()));

@@ -11,7 +11,7 @@ use page::state::logs::commit::{CommitClaim, Copy, why};
 use page::state::logs::entry::{self, EntryClaim};
 use page::state::queue::no_queues::{NoQueues, no_queues};
 use page::state::ring::availability::{Condition, Outlook, availability, second_leader};
-use raft_core::{Configuration, Instant, LogIndex, NodeId, Role, Rules, Term};
+use raft_core::{Configuration, Instant, Line, LogIndex, NodeId, Role, Rules, Term};
 use story::Shortage;
 use story::behind::behind;
 use story::cluster::{Cluster, EntryMark};
@@ -236,7 +236,7 @@ impl<'a> Oracle<'a> {
                             .is_some_and(|other| other != id && leads(other, claim.term).is_some());
                     }
                     Outlook::MayBeFollowed => return ledger.has_followers(id),
-                    Outlook::Unknown => return ledger.rules != Rules::default(),
+                    Outlook::Unknown => return !ledger.is_raft(),
                     Outlook::MayFinish => last_index,
                     Outlook::NothingNew => commit_index,
                 };
@@ -272,9 +272,12 @@ impl<'a> Oracle<'a> {
                 continue;
             };
             let term = candidate.status.term;
-            // Without this rule, a candidate takes its votes into a later term.
-            let is_of_election =
-                |own: Term| own == term || own < term && ledger.ever_off.contains(&raft_core::Rule::NewerTermStepsDown);
+            // Without this rule or with these edits, a candidate counts votes of an earlier term.
+            let counts_older = ledger.ever_off.contains(&raft_core::Rule::NewerTermStepsDown)
+                || [Line::StepsDown, Line::CountsVote]
+                    .iter()
+                    .any(|line| ledger.edits.of(*line).is_some());
+            let is_of_election = |own: Term| own == term || own < term && counts_older;
             let end = |state: &State| (state.term_at(state.status.last_index), state.status.last_index);
             for vote in election::votes(self.cluster, id) {
                 let (voter, runs) = (vote.voter, ledger.runs(vote.voter));
@@ -450,11 +453,12 @@ impl<'a> Oracle<'a> {
         let is_leader = |id| named == Some(id);
         Some(match claim {
             CommitClaim::TransferAdvice | CommitClaim::SelectOne => true,
-            CommitClaim::NeedsVotes => ledger.rules.full_majority,
+            CommitClaim::NeedsVotes => ledger.rules.full_majority && ledger.edits.is_empty(),
             CommitClaim::RuleWasOff => {
                 ledger.rules == Rules::default() && (!ledger.ever_off.is_empty() || ledger.is_resumed)
             }
             CommitClaim::RuleIsOff => ledger.rules != Rules::default(),
+            CommitClaim::IsEdited => !ledger.edits.is_empty(),
             CommitClaim::KnowsFewer(id) => {
                 let (leader, (index, _)) = (leader?, entry?);
                 is_leader(*id)
@@ -462,7 +466,7 @@ impl<'a> Oracle<'a> {
                         knows_of(leader, id, index) && ledger.truth.states(id).all(|it| !it.is_rejoining)
                     })
             }
-            CommitClaim::NoLeader | CommitClaim::NobodyLeadsMajority => {
+            CommitClaim::NoLeader | CommitClaim::NobodyLeadsMajority | CommitClaim::NobodyLeadsEnough => {
                 ledger.leaders().all(|(id, _)| !ledger.has_followers(id))
             }
             &CommitClaim::NoMajority(Shortage::TooFew { count, needed, all }) => {
@@ -474,6 +478,8 @@ impl<'a> Oracle<'a> {
                 ledger.is_quorum(configuration, |id| ledger.runs(id)) && !ledger.is_quorum(configuration, has_data)
             }
             CommitClaim::NoMajority(Shortage::Apart) => !self.any_reaches_majority(),
+            // It rests on the rules.
+            CommitClaim::NoMajority(Shortage::Edited { .. }) => false,
             CommitClaim::Unobserved(id) => !ledger.ids.contains(id),
             CommitClaim::BothMajorities => leader.map_or(configuration, |it| &it.status.configuration).is_joint,
             CommitClaim::AllCommitted(last) => {
@@ -491,7 +497,7 @@ impl<'a> Oracle<'a> {
             CommitClaim::NeverLost => {
                 let latest = all().map(|state| state.status.term).max()?;
                 self.promises.never_lost = self.promises.never_lost.max(Some((entry?.0, latest)));
-                ledger.ever_off.is_empty()
+                ledger.ever_off.is_empty() && ledger.edits.is_empty()
             }
             CommitClaim::NotCommitted(index) => {
                 *index == entry?.0 && (self.is_open(*index, entry?.1) || ledger.is_violated)
@@ -512,7 +518,7 @@ impl<'a> Oracle<'a> {
                 let has_copies = ledger.is_quorum(&status.configuration, |id| ledger.had_flushed(id, index, own, at));
                 is_leader(*id) && own == *term && own < status.term && has_copies
             }
-            CommitClaim::NotAllCount => {
+            CommitClaim::NotAllCount | CommitClaim::CountsEnough => {
                 let (leader, (index, _)) = (leader?, entry?);
                 ledger.is_quorum(&leader.status.configuration, |id| knows_of(leader, id, index))
             }

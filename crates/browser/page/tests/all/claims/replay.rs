@@ -7,9 +7,10 @@ use node::record::Step;
 use node::{Epoch, Node, NodeOutbox};
 use page::model::Model;
 use raft_core::{Duration, Instant, NodeId};
-use recorder::{Recording, RunPart};
-use story::journal::just_before;
-use story::{Claim, call_name};
+use recorder::{Recording, RunPart, ScenarioCuts};
+use story::cluster::Cluster;
+use story::journal::{Journal, just_before};
+use story::{Claim, Episode, ToldRun, call_name};
 use timeline::EventIndex;
 use trace::tape::{NodeSegment, Origin, TapeSegment};
 use trace::{ClientEvent, RunEvent, RunEventKind};
@@ -31,12 +32,16 @@ pub(crate) struct Replay {
     /// The first and the last instant that the ledger has.
     span: (Instant, Instant),
     ledger: Ledger,
+    /// The cuts of a scenario, whose nodes do not know them.
+    cuts: Option<ScenarioCuts>,
     promises: Promises,
     truth: RecordedTruth,
     /// The marks of the timeline so far.
     timeline: EventIndex,
     /// Each call: its client, its name, its beginning and its end.
     calls: Vec<(u16, String, Instant, Instant)>,
+    /// The end of each call of a scenario, and whether it has succeeded.
+    ended: Vec<(Instant, bool)>,
 }
 
 impl Replay {
@@ -63,11 +68,13 @@ impl Replay {
             epoch: Epoch::default(),
             span: Default::default(),
             ledger: Ledger::new(&parts[0].members, false),
+            cuts: None,
             promises: Promises::default(),
             truth: RecordedTruth::default(),
             timeline,
             inputs: in_order(parts).into(),
             calls,
+            ended: Vec::new(),
         }
     }
 
@@ -88,17 +95,56 @@ impl Replay {
             return;
         }
         oracle::judge(model.shown(), at, &self.ledger, &mut self.promises, findings);
-        self.judge_sentences(model, findings);
+        let story = (model.shown_story().episodes(), model.shown_journal());
+        self.judge_sentences(model.shown(), at, story, findings);
         self.judge_tickets(model, findings);
     }
 
+    /// Notes that the run is this scenario.
+    pub(crate) fn follow_scenario(&mut self, scenario: &sim::Scenario, recording: &Recording) {
+        let cuts = self.cuts.insert(ScenarioCuts::new(scenario));
+        recording.each_event(Instant::NEVER, &mut |event| {
+            cuts.note(scenario, event);
+            match &event.what {
+                RunEventKind::Returned { result, .. } => self.ended.push((event.at, result.is_ok())),
+                RunEventKind::GaveUp { .. } => self.ended.push((event.at, false)),
+                _ => {}
+            }
+        });
+    }
+
+    /// Judges a past instant and its sentences in a tab without a model. The instants must be shown in their order.
+    pub(crate) fn judge_told(
+        &mut self,
+        cluster: &Cluster,
+        told: &ToldRun,
+        verdict: &page_protocol::Verdict,
+        findings: &mut Findings,
+    ) {
+        let at = cluster.moment.as_ref().unwrap().at;
+        self.run_until(at, findings);
+        self.ledger
+            .look(at, &Vec::from_iter(self.nodes.values()), self.cuts.as_ref(), &[]);
+        findings.place.2 = at;
+        let count = |is_ok| self.ended.iter().filter(|it| it.0 <= at && it.1 == is_ok).count();
+        self.truth.set_ended_calls([true, false].map(count));
+        self.ledger.is_violated |= verdict.violation.as_ref().is_some_and(|first| first.at <= at);
+        oracle::judge(cluster, at, &self.ledger, &mut self.promises, findings);
+        self.judge_sentences(cluster, at, (&told.episodes, &told.journal), findings);
+    }
+
     /// Judges each sentence of the shown instant. `harms` judges those about findings.
-    fn judge_sentences(&mut self, model: &Model, findings: &mut Findings) {
-        for episode in model.shown_story().episodes() {
+    fn judge_sentences(
+        &mut self,
+        cluster: &Cluster,
+        at: Instant,
+        (episodes, journal): (&[Episode], &Journal),
+        findings: &mut Findings,
+    ) {
+        for episode in episodes {
             for (position, told) in episode.sentences.iter().enumerate() {
-                if told.at == model.shown_at() && !matches!(told.claim, Claim::Found(_) | Claim::Violated { .. }) {
-                    let (journal, rules) = (model.shown_journal(), model.shown().rules);
-                    let is_true = self.truth.confirms(episode, position, journal, rules);
+                if told.at == at && !matches!(told.claim, Claim::Found(_) | Claim::Violated { .. }) {
+                    let is_true = self.truth.confirms(episode, position, journal, cluster.rules);
                     findings.require(is_true, "sentence", &|| format!("{:?}", told.claim));
                 }
             }
@@ -144,7 +190,7 @@ impl Replay {
                 (self.epoch, self.span.0) = (node.epoch(), at + Duration(1));
                 (self.ledger, self.promises) = (Ledger::new(&self.ledger.ids, true), Promises::default());
             }
-            self.ledger.look(at, &running, None, &events);
+            self.ledger.look(at, &running, self.cuts.as_ref(), &events);
             (findings.place.2, self.span.1) = (at, at);
             self.promises.check(&self.ledger, findings);
         }
@@ -194,8 +240,12 @@ impl Replay {
             }
             TapeSegment::Ended { .. } => {
                 // The ledger must see the last steps before the node is gone.
-                self.ledger
-                    .look(at, &Vec::from_iter(self.nodes.values()), None, &std::mem::take(events));
+                self.ledger.look(
+                    at,
+                    &Vec::from_iter(self.nodes.values()),
+                    self.cuts.as_ref(),
+                    &std::mem::take(events),
+                );
                 self.truth.add_state(at, id, None);
                 if let Some(node) = self.nodes.remove(&id) {
                     self.ledger.set_disk(at, id, Some(&node.restarted().unwrap()));

@@ -309,7 +309,8 @@ fn each_claim_is_true_in_a_run_without_each_rule_and_in_a_branch_from_its_end() 
     let known = table.lines().filter_map(KnownRun::read).step_by(sweep::size(6, 1));
     let mut files = Vec::from_iter(known.map(|run| (run.rule, sim::file::write(&run.scenario()).unwrap())));
     for rule in [Rule::VoteKeptInTerm, Rule::RefuseStaleAppend, Rule::FullMajority] {
-        files.push((rule, recorder::broken_run(rule, |_| true).unwrap().file));
+        let verdict = recorder::verdict_without(rule, |_| true).unwrap();
+        files.push((rule, sim::file::write(&verdict.finding().unwrap().scenario).unwrap()));
     }
     for (rule, bytes) in files {
         let (name, mut tab) = (rule.name().to_owned(), tab());

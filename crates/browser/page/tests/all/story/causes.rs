@@ -227,7 +227,7 @@ fn the_headline_counts_rivals_and_says_when_only_a_missing_rule_lets_a_node_lead
     assert_eq!(
         details,
         [
-            "3 of 7 nodes are enough only because a rule is off.",
+            "3 of 7 nodes are enough only because Raft is changed.",
             "3 nodes want to lead."
         ]
     );

@@ -44,6 +44,7 @@ pub(super) struct Called {
 pub(super) struct Diary {
     pub(super) truth: Truth<State>,
     pub(super) rules: raft_core::Rules,
+    pub(super) edits: raft_core::Edits,
     /// The directions of links that the person has cut.
     pub(super) cuts: BTreeSet<(NodeId, NodeId)>,
     /// The writes that any node has committed, each with the first instant of that.

@@ -1,5 +1,6 @@
 //! Judges claims by the true states of the nodes. It uses nothing of the page except the types of the claims.
 
+mod edited;
 mod steps;
 
 use std::collections::BTreeSet;
@@ -7,7 +8,7 @@ use std::collections::BTreeSet;
 use ftqueue::{Command, Operation, Write};
 use node::protocol::{AdminRequest, MessageSummary, NodeEvent, Reply, Status};
 use raft_core::{
-    Configuration, Duration, Entry, Event, FollowReason, Instant, LogIndex, NodeId, Payload, Role, Standing, Term,
+    Configuration, Duration, Entry, Event, FollowReason, Instant, Line, LogIndex, NodeId, Payload, Role, Standing, Term,
 };
 use story::{Claim, Detour, Headline, Objection, Shortage};
 use test_kit::truth::{self, Truth, voter_sets};
@@ -125,7 +126,7 @@ impl Oracle<'_> {
                 let stood_earlier = |(.., reported): &(Instant, NodeId, NodeEvent)| matches!(reported, NodeEvent::Raft(Event::BecameCandidate { term: earlier }) if earlier < term);
                 let voters: Vec<NodeId> = before.configuration.voters().collect();
                 let count = now.votes.iter().filter(|id| voters.contains(id)).count();
-                self.wins(before, now, *term) && (!is_retry || self.events_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && count >= truth::needed(voters.len(), self.is_halved))
+                self.wins(before, now, *term) && (!is_retry || self.events_from(self.began).any(stood_earlier)) && votes.is_none_or(|votes| votes == (count, voters.len()) && count >= self.needed_by(Line::VotesNeeded, voters.len()))
             }),
             C::Elected { leader, term, is_alone } => {
                 self.turns(*leader, |before, now| self.wins(before, now, *term) && (now.votes.len() == 1) == *is_alone)
@@ -291,7 +292,7 @@ impl Oracle<'_> {
                 };
                 let counts = voter_sets(&own.configuration).into_iter().map(|side| (side.iter().filter(|id| follows(id)).count(), side.len()));
                 let is_count = |(real, of): (usize, usize)| of == *all && real >= *count;
-                leads(own) && *count >= truth::needed(*all, self.is_halved) && counts.into_iter().any(is_count)
+                leads(own) && *count >= self.needed_by(Line::CopiesNeeded, *all) && counts.into_iter().any(is_count)
             }),
             C::Undisturbed { leader, term } => {
                 let leads_term = |own: &Status| leads(own) && own.term == *term;
@@ -397,6 +398,7 @@ impl Oracle<'_> {
             }),
             // Only a recorded run has it. `told_runs` holds it against the checkers.
             C::Violated { .. } | C::Found(_) => false,
+            C::Edited(statement) => self.confirms_edited(statement),
             C::Unseen => self.by_members(|members| members.voters().any(|id| id.0 > self.observed)),
         }
     }
@@ -466,6 +468,7 @@ impl Oracle<'_> {
                     && count < needed
                     && (among(&is_sound)..=among(&runs)).contains(&count)
             }),
+            Shortage::Edited { count, needed, all } => self.lacks_edited(members, (count, needed, all)),
             Shortage::Apart => !(members.voters()).any(|id| {
                 is_sound(id) && self.is_majority(members, &|other| is_sound(other) && self.is_linked(id, other))
             }),
@@ -481,7 +484,7 @@ impl Oracle<'_> {
         voter_sets(members).iter().any(|voters| {
             let here = || voters.iter().filter(|id| has(**id));
             voters.len() == all
-                && count < truth::needed(all, self.is_halved)
+                && count < self.needed_by(Line::CopiesNeeded, all)
                 && (here().filter(|id| works(**id)).count()..=here().count()).contains(&count)
         })
     }
@@ -543,7 +546,10 @@ impl Oracle<'_> {
     }
 
     fn is_majority(&self, members: &Configuration, has: &dyn Fn(NodeId) -> bool) -> bool {
-        truth::is_quorum(members, self.is_halved, has)
+        let suffice = |voters: &Vec<NodeId>| {
+            voters.iter().filter(|id| has(**id)).count() >= self.needed_by(Line::CopiesNeeded, voters.len())
+        };
+        voter_sets(members).iter().all(suffice)
     }
 
     fn is_linked(&self, one: NodeId, other: NodeId) -> bool {

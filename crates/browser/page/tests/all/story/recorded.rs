@@ -30,6 +30,12 @@ impl RecordedTruth {
     /// Adds the state of a node after a step or a boot, or that it is down.
     pub(crate) fn add_state(&mut self, at: Instant, id: NodeId, node: Option<&Node>) {
         self.diary.record(at, id, node);
+        node.inspect(|node| self.diary.edits.clone_from(node.core().edits()));
+    }
+
+    /// Notes how many calls have succeeded so far, and how many have failed. Those of a load are among them.
+    pub(crate) fn set_ended_calls(&mut self, [done, failed]: [usize; 2]) {
+        (self.diary.load_done, self.diary.load_failed) = (done, failed);
     }
 
     pub(crate) fn add_event(&mut self, at: Instant, id: NodeId, event: NodeEvent) {

@@ -116,6 +116,7 @@ impl Recording {
                     rules_off: self
                         .rules_at(run, &run.checked_run.tape.cluster_at(subject.at()))
                         .ablated(),
+                    is_edited: !run.edits_at(subject.at()).is_empty(),
                     text,
                 }
             });

@@ -44,6 +44,7 @@ impl Recording {
             .as_ref()
             .map_or(0.0, |(run, ..)| Layout::beside_px(run.event_index.members()));
         scene.tree = self.tree();
+        scene.first_difference = run.first_difference().map(|first| first.at);
         timeline::paint(surface, palette, &run.event_index, scene, width, self.end_of(run));
         timeline::paint_runs(
             surface,

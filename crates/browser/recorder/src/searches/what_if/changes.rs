@@ -185,7 +185,7 @@ impl WhatIfs<'_> {
                         .collect(),
                 )
             }
-            Change::With(_) => return None,
+            Change::With(_) | Change::AllRules => return None,
             Change::Lost(from, at, kind) => {
                 let lost = self
                     .waves(at, at)

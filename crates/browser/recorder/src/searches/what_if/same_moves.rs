@@ -33,15 +33,34 @@ impl WhatIfs<'_> {
         // The answer that the rule withholds follows the commit that it prevents.
         let is_at_commit = real[..before(real)].last().is_some_and(is_minority_commit);
         let real_before = (before(real) - usize::from(is_at_commit)).min(real.len().saturating_sub(1));
-        let other_before = before(&other);
-        let stop = real_before.max(other_before);
-        let mut tracks = [self.track(self.run, real), self.track(twin, &other)];
-        tracks[1].insert(other_before, (None, self.recording.still(twin, refused)));
-        for (track, count) in tracks.iter_mut().zip([real_before, other_before]) {
-            // The side with fewer sentences waits at its last one.
-            let waiting = track.get(count.saturating_sub(1)).cloned();
-            track.splice(count..count, waiting.into_iter().cycle().take(stop - count));
-        }
+        self.side_by_side(
+            twin,
+            [real, &other],
+            end,
+            Some((refused, [real_before, before(&other)])),
+        )
+    }
+
+    /// Returns the sentences of the real run beside those of its twin, which ends at `end`. `parting` is the instant at which the player
+    /// stops, with the number of sentences that each side has before it.
+    pub(super) fn side_by_side(
+        &self,
+        twin: &Run,
+        [real, other]: [&[Sentence]; 2],
+        end: Instant,
+        parting: Option<(Instant, [usize; 2])>,
+    ) -> Pair {
+        let mut tracks = [self.track(self.run, real), self.track(twin, other)];
+        let stop = parting.map(|(at, counts)| {
+            let stop = counts[0].max(counts[1]);
+            tracks[1].insert(counts[1], (None, self.recording.still(twin, at)));
+            for (track, count) in tracks.iter_mut().zip(counts) {
+                // The side with fewer sentences waits at its last one.
+                let waiting = track.get(count.saturating_sub(1)).cloned();
+                track.splice(count..count, waiting.into_iter().cycle().take(stop - count));
+            }
+            stop
+        });
         let until = self.passage.until;
         Pair {
             tracks,
@@ -50,7 +69,7 @@ impl WhatIfs<'_> {
                 real: self.outcome(self.run, until),
                 other: self.outcome(twin, end),
             },
-            stop: Some(stop),
+            stop,
         }
     }
 

@@ -8,7 +8,7 @@ pub(super) mod others;
 pub(super) mod replication;
 mod values;
 
-use raft_core::{CommitHold, Event, FollowReason, LeadershipEvent, MembershipEvent};
+use raft_core::{CommitHold, Difference, Event, FollowReason, LeadershipEvent, MembershipEvent};
 use story::cards::RuleUse;
 
 use super::transition::Transition;
@@ -68,10 +68,15 @@ pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
     Some(dated(rule, step))
 }
 
-/// Lets the questions of a rule ask about the instant of its step. A count is explained with the answer that has just arrived. Any other
+/// Adds the edit that has decided otherwise than Raft in the step of a rule, and lets its questions ask about the instant of that step.
+///
+/// A count is explained with the answer that has just arrived. Any other
 /// value is explained as the node has found it, because the step may change it. A node can take several steps at one
 /// instant, though: a term that an earlier one of them has set is not there a microsecond before.
 pub(super) fn dated(mut rule: RuleUse, step: &Transition) -> RuleUse {
+    if let Some(Difference { line, arguments }) = step.after.first_difference() {
+        draft::add_edited(&mut rule, &step.after, *line, arguments);
+    }
     let found_at = |question: &str| match question.parse() {
         Ok(Topic::Term(id)) if id == step.id() && step.is_term_new => step.at,
         _ => step.just_before(),

@@ -4,9 +4,11 @@ use ftqueue::{Command, Operation, Write};
 use node::Node;
 use node::protocol::NodeEvent;
 use raft_core::{
-    Event, FollowReason, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Payload, Role, VoteRefusal,
+    Event, FollowReason, IgnoreReason, Instant, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Payload, Role,
+    VoteRefusal,
 };
 use story::cards::RuleUse;
+use story::edited::OfEdit;
 use story::{Claim, Detour, Objection, Shortage};
 
 use super::rules::{self, others, replication};
@@ -80,8 +82,12 @@ impl Search<'_> {
             C::GoesOn { all, .. }
             | C::LeaderSplitOff { all, .. }
             | C::Stranded { all, .. }
-            | C::NoMajority(Shortage::TooFew { all, .. }) => Some(others::majority(self.best_node()?.core(), all)),
-            C::StepsDown { node, newer: Some(_) } | C::Disturbed { old: node, .. } => self.rule(node, &|it| {
+            | C::NoMajority(Shortage::TooFew { all, .. } | Shortage::Edited { all, .. }) => {
+                Some(others::majority(self.best_node()?.core(), all))
+            }
+            C::StepsDown { node, newer: Some(_) }
+            | C::Edited(OfEdit::StopsLeading { node })
+            | C::Disturbed { old: node, .. } => self.rule(node, &|it| {
                 matches!(
                     it,
                     E::BecameFollower {
@@ -168,6 +174,27 @@ impl Search<'_> {
                 result: Ok(_),
                 ..
             } => self.rule(self.best_node()?.view().id, &|it| matches!(it, E::ReadConfirmed { .. })),
+            C::Edited(OfEdit::Asks { node, .. } | OfEdit::Sees { node, .. } | OfEdit::Decides { node, .. }) => {
+                let (first, node) = (self.recording.run_shown().first_difference()?, self.node(node)?);
+                Some(others::decision(
+                    node.core(),
+                    node.core().edits().of(first.line)?,
+                    &first.arguments,
+                ))
+            }
+            C::Edited(OfEdit::Guards { node, from, .. }) => match self.decision(
+                node,
+                &|it| matches!(it, E::Ignored { from: sender, .. } if *sender == from),
+            )? {
+                (
+                    step,
+                    E::Ignored {
+                        reason: IgnoreReason::ContradictsCommitted { index },
+                        ..
+                    },
+                ) => Some(others::protection(&step.before, from, index)),
+                _ => None,
+            },
             // These tell an action, a setting, or that nothing has been decided.
             C::Gone { .. }
             | C::Wiped { .. }
@@ -197,6 +224,7 @@ impl Search<'_> {
             | C::Abandoned { .. }
             | C::Unseen
             | C::Found(_)
+            | C::Edited(OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. })
             | C::Violated { .. } => None,
         }
     }

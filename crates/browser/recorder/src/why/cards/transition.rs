@@ -28,6 +28,9 @@ pub(super) struct Transition {
 pub(super) fn copy(core: &Core) -> Option<Core> {
     let mut copy: Core = codec::decode(&codec::encode(core)).ok()?;
     copy.set_revision(core.revision());
+    if !core.edits().is_empty() {
+        copy.set_edits(core.edits().clone());
+    }
     Some(copy)
 }
 

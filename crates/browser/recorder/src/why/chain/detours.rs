@@ -2,7 +2,7 @@
 
 use ftqueue::{Command, Operation};
 use node::Node;
-use raft_core::{Instant, LogIndex, NodeId, Role, Rules};
+use raft_core::{Instant, LogIndex, NodeId, Role};
 
 use super::Chain;
 use super::entries::has_entry;
@@ -28,7 +28,7 @@ impl Chain<'_> {
             return self.commitment(Some(id), index, at);
         }
         self.add(at, Claim::HasAllCommits(id, index));
-        if let Some(elected) = self.elected(&node, at).filter(|_| node.rules() == Rules::default()) {
+        if let Some(elected) = self.elected(&node, at).filter(|_| node.core().is_raft()) {
             self.add(elected, Claim::HadGoodLog(id, view.term));
         }
         match commands(&node).rfind(|(own, _)| *own <= index) {

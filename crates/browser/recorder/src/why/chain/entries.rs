@@ -4,7 +4,7 @@ use ftqueue::Command;
 use node::Node;
 use node::client::number_of;
 use node::protocol::{MessageSummary, NodeEvent};
-use raft_core::{AppendRefusal, Event, Instant, LogIndex, NodeId, Payload, Progress, Role, Term};
+use raft_core::{AppendRefusal, Event, Instant, Line, LogIndex, NodeId, Payload, Progress, Role, Term};
 use story::cluster::Node as KnownNode;
 use trace::Alteration;
 
@@ -291,7 +291,11 @@ impl Chain<'_> {
             Event::Matched {
                 follower: by,
                 match_index,
-            } if (by, match_index.next()) == (follower, next) => Some(Claim::NextAfterAnswer(id, follower, next)),
+            } if (by, match_index.next()) == (follower, next)
+                && step.node.core().edits().of(Line::MatchIndex).is_none() =>
+            {
+                Some(Claim::NextAfterAnswer(id, follower, next))
+            }
             _ => None,
         });
         // After an alteration, an answer can repair the index without telling the leader anything new.

@@ -4,7 +4,7 @@
 
 use node::Node;
 use node::protocol::Arriving;
-use raft_core::{Event, Instant, LeadershipEvent, LogIndex, NodeId, Role, Standing};
+use raft_core::{Event, Instant, LeadershipEvent, Line, LogIndex, NodeId, Role, Standing};
 use story::diagnosis::{self, Obstacle};
 use story::quorum::Threshold;
 use story::{Headline, Shortage, headline};
@@ -145,7 +145,8 @@ impl Chain<'_> {
     fn missing_votes(&mut self, node: &Node, at: Instant) {
         let (view, voters) = (node.view(), Membership::of(node).voters);
         let id = view.id;
-        let votes = Threshold::of(node.rules()).count(view.configuration, &|voter| view.votes.contains(&voter));
+        let votes = Threshold::on(Line::VotesNeeded, node.core())
+            .count(view.configuration, &|voter| view.votes.contains(&voter));
         self.add(at, Claim::LacksVotes(id, view.role, votes.weakest()));
         let refusal = |event: &Event| match *event {
             Event::VoteRefused { candidate, reason, .. }
@@ -247,18 +248,24 @@ impl Chain<'_> {
             (has_acknowledged && !rejoins()) || (voter == id && view.durable_index >= index)
         };
         let copies_of = |index| -> Vec<NodeId> { voters.iter().copied().filter(|it| counts(*it, index)).collect() };
-        let threshold = Threshold::of(leader.rules());
+        let threshold = Threshold::on(Line::CopiesNeeded, leader.core());
         let tally = |copies: &[NodeId]| (threshold.count(view.configuration, &|it| copies.contains(&it))).weakest();
         let is_majority = |copies: &[NodeId]| tally(copies).is_enough();
         let term = view.entry(index).map_or(view.term, |entry| entry.term);
         let is_held = term < view.term && is_majority(&copies_of(index));
+        if leader.core().edits().of(Line::MayCommit).is_some() && is_majority(&copies_of(index)) {
+            self.add(at, Claim::HeldByEdit(id, index));
+            return self.origin_in(leader, index, at);
+        }
         // An entry of an earlier term waits for the leader's first own one.
         let own = (index.0..=view.last_index().0).map(LogIndex);
         let awaited = own
             .into_iter()
             .find(|it| !is_held || view.entry(*it).is_some_and(|entry| entry.term == view.term));
         let awaited = awaited.map(|index| (index, copies_of(index)));
-        if is_held {
+        if is_held && !leader.core().edits().is_empty() {
+            self.add(at, Claim::CountedInEarlierTerm(id, index, term));
+        } else if is_held {
             self.add(at, Claim::OfEarlierTerm(id, index, term));
         }
         let Some((awaited, copies)) = awaited.filter(|(_, copies)| !is_majority(copies)) else {
@@ -304,7 +311,7 @@ impl Chain<'_> {
             self.add(at, Claim::NoLeader);
         }
         if shortage.is_some() || lacks_data {
-            return self.absent_voters(shortage == Some(Shortage::Apart), at);
+            return self.absent_voters(matches!(shortage, Some(Shortage::Apart | Shortage::Edited { .. })), at);
         }
         for leader in leaders() {
             if !self.outdated(leader.id, at) && !diagnosis::reaches_majority(&cluster, leader) {

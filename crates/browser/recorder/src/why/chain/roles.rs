@@ -2,7 +2,7 @@
 
 use node::Node;
 use node::protocol::NodeEvent;
-use raft_core::{Event, FollowReason, Instant, LeadershipEvent, MembershipEvent, NodeId, Role, Term};
+use raft_core::{Event, FollowReason, Instant, LeadershipEvent, Line, MembershipEvent, NodeId, Role, Term};
 use trace::{Alteration, Membership};
 
 use super::Chain;
@@ -65,6 +65,9 @@ impl Chain<'_> {
             _ => None,
         }) {
             Some(_) if step.is_by_hand => drop(self.add_step(step, None, Claim::TimerFired(id))),
+            Some((_, timeout)) if step.node.core().edits().of(Line::ObeysLeader).is_some() => {
+                self.add_step(step, None, Claim::RanOut(id, timeout));
+            }
             Some((_, timeout)) => {
                 self.add_step(step, None, Claim::TimedOut(id, timeout));
                 self.silence(id, step.at());

@@ -3,6 +3,7 @@
 use ftqueue::{Answer, Operation, Write};
 use node::client::Failure;
 use raft_core::{Event, FollowReason, Instant, LeadershipEvent, LogIndex, NodeId};
+use story::edited::OfEdit;
 use story::journal::just_before;
 use story::{Claim as Told, Detour, Sentence, Shortage};
 use trace::NonVoter;
@@ -54,7 +55,7 @@ impl Chain<'_> {
             Told::NoMajority(shortage) => {
                 at = self.with_same_faults(at);
                 self.add(at, Claim::NoMajority(shortage));
-                self.absent_voters(shortage == Shortage::Apart, at);
+                self.absent_voters(!matches!(shortage, Shortage::TooFew { .. }), at);
                 Topic::Cluster
             }
             Told::LacksData { .. } => {
@@ -264,6 +265,12 @@ impl Chain<'_> {
             | Told::Recovered => return None,
             // The card of the rule shows the two entries.
             Told::Differs { .. } | Told::GoesBack { .. } => return None,
+            Told::Edited(OfEdit::StopsLeading { node }) => {
+                self.resignation(node, at);
+                Topic::Role(node)
+            }
+            // The card shows the edit or the guard.
+            Told::Edited(_) => return None,
             // No single recorded value stands for these.
             Told::Declines { .. } | Told::Unfinished | Told::Stretched { .. } | Told::Unseen => return None,
         };

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use ftqueue::{Command, Operation, QueueId};
 use node::Node;
 use node::protocol::{MessageSummary, NodeEvent};
-use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Role, Standing};
+use raft_core::{Event, Instant, Line, LogIndex, NodeId, Payload, Role, Standing};
 use recorder::ScenarioCuts;
 use recorder::claims::ElectionClaim;
 use recorder::why::{Claim, Link, Message};
@@ -51,11 +51,24 @@ fn progress(node: &Node, follower: NodeId) -> Option<(LogIndex, LogIndex)> {
     Some((progress.next_index, progress.match_index))
 }
 
+/// Returns how many of so many voters a node needs by a line.
+fn needed(node: &Node, line: Line, voters: usize) -> usize {
+    test_kit::truth::needed_by(line, node.core().edits(), voters, false)
+}
+
+/// Reports whether a leader counts as many copies of an entry as it needs, and has not committed it.
+fn is_held(node: &Node, index: LogIndex) -> bool {
+    let view = node.view();
+    let copies =
+        view.progress.iter().filter(|it| it.match_index >= index).count() + usize::from(view.durable_index >= index);
+    view.commit_index < index && copies >= needed(node, Line::CopiesNeeded, view.configuration.voters().count())
+}
+
 /// Reports whether a tally counts one of these sets of a node.
-fn is_count(node: &Node, tally: Tally, has: impl Fn(NodeId) -> bool) -> bool {
+fn is_count(node: &Node, line: Line, tally: Tally, has: impl Fn(NodeId) -> bool) -> bool {
     voter_sets(node.view().configuration).iter().any(|voters| {
         let count = voters.iter().filter(|id| has(**id)).count();
-        (tally.count, tally.needed, tally.all) == (count, voters.len() / 2 + 1, voters.len())
+        (tally.count, tally.needed, tally.all) == (count, needed(node, line, voters.len()), voters.len())
     })
 }
 
@@ -70,7 +83,10 @@ impl Oracle {
         let id = node.view().id;
         let sends = |from, to| !self.cuts.cut_from(from, at).contains(&to);
         let is_reached = |other| self.takes_part(other, at) && sends(id, other) && sends(other, id);
-        !node.is_paused() && node.view().configuration.is_majority(is_reached)
+        let suffice = |voters: &Vec<NodeId>| {
+            voters.iter().filter(|id| is_reached(**id)).count() >= needed(node, Line::CopiesNeeded, voters.len())
+        };
+        !node.is_paused() && voter_sets(node.view().configuration).iter().all(suffice)
     }
 
     /// Runs a scenario, and keeps its nodes at these instants and just before them.
@@ -196,7 +212,7 @@ impl Oracle {
                 at,
                 |what| matches!(what, RunEventKind::FaultBegan { text, .. } if *text == alteration.to_string()),
             ),
-            Claim::TimedOut(id, timeout) => {
+            Claim::TimedOut(id, timeout) | Claim::RanOut(id, timeout) => {
                 let ran_out = |node: &Node| node.view().timeout == *timeout && !leads(node);
                 self.node(*id, before(at)).is_some_and(ran_out) && is(id, &|node| node.view().role != Role::Follower)
             }
@@ -353,7 +369,7 @@ Claim::Copied(id, index, leader) => {
             }),
             Claim::LacksVotes(id, role, tally) => is(id, &|node| {
                 let view = node.view();
-                !leads(node) && view.role == *role && is_count(node, *tally, |voter| view.votes.contains(&voter))
+                !leads(node) && view.role == *role && is_count(node, Line::VotesNeeded, *tally, |voter| view.votes.contains(&voter))
             }),
             Claim::Election(ElectionClaim::Refused(_, candidate, _)) if link.message.is_some() => is_from(candidate),
             Claim::NoLeader => !self.nodes(at).any(leads),
@@ -361,6 +377,10 @@ Claim::Copied(id, index, leader) => {
             &Claim::NoMajority(Shortage::TooFew { count, needed, all }) => {
                 let taking_part = self.nodes(at).filter(|node| self.takes_part(node.view().id, at));
                 count < needed && needed == all / 2 + 1 && taking_part.count() >= count
+            }
+            &Claim::NoMajority(Shortage::Edited { count, needed: said, all }) => {
+                let is_needed = |node: &Node| [Line::VotesNeeded, Line::CopiesNeeded].iter().any(|line| needed(node, *line, all) == said);
+                count < said && self.nodes(at).all(is_needed) && self.nodes(at).count() >= count
             }
             Claim::NoMajority(Shortage::Apart) => {
                 let newest = self.nodes(at).map(|node| node.view().configuration_index).max();
@@ -395,11 +415,15 @@ Claim::Copied(id, index, leader) => {
                     Some((_, matched)) => matched >= *index && !is(&voter, &|it| it.view().is_rejoining),
                     None => false,
                 };
-                leads(node) && node.view().commit_index < *index && !tally.is_enough() && is_count(node, *tally, has_it)
+                leads(node) && node.view().commit_index < *index && !tally.is_enough() && is_count(node, Line::CopiesNeeded, *tally, has_it)
             }),
             Claim::OfEarlierTerm(id, index, term) => is(id, &|node| {
                 node.view().term > *term && node.view().entry(*index).is_some_and(|entry| entry.term == *term)
             }),
+            Claim::CountedInEarlierTerm(id, index, term) => is(id, &|node| {
+                is_held(node, *index) && node.view().term > *term && node.view().entry(*index).is_some_and(|entry| entry.term == *term)
+            }),
+            Claim::HeldByEdit(id, index) => is(id, &|node| is_held(node, *index) && !node.core().follows(Line::MayCommit)),
             Claim::NotTold(id, index, leader) => {
                 is(id, &|node| node.view().commit_index < *index)
                     && is(leader, &|node| node.view().commit_index >= *index)

@@ -13,6 +13,8 @@ pub enum CommitClaim {
     NoLeader,
     /// No leader has such a majority. A rule is off, so one may commit all the same.
     NobodyLeadsMajority,
+    /// No leader has as many nodes as its edits need.
+    NobodyLeadsEnough,
     /// No majority can work together.
     NoMajority(Shortage),
     /// A majority runs only together with nodes that have lost their disks.
@@ -45,6 +47,8 @@ pub enum CommitClaim {
     RuleIsOff,
     /// All rules are on, but one has been off earlier in the run.
     RuleWasOff,
+    /// The nodes follow an edit, so the page promises nothing.
+    IsEdited,
 
     /// The leader's entry at this index is not committed.
     NotCommitted(LogIndex),
@@ -59,6 +63,8 @@ pub enum CommitClaim {
     OlderTerm(NodeId, Term),
     /// The leader knows of a majority, but does not count all of it, as after the loss of a disk.
     NotAllCount,
+    /// In an edited run, the leader counts as many copies as it needs.
+    CountsEnough,
     /// The configuration is joint.
     BothMajorities,
     /// These voters are down.
@@ -130,6 +136,9 @@ impl Display for CommitClaim {
         match self {
             C::NoLeader => f.write_str("No leader, so no new write is committed."),
             C::NobodyLeadsMajority => f.write_str("No node leads a majority."),
+            C::NobodyLeadsEnough => f.write_str("No node leads enough others."),
+            C::IsEdited => f.write_str("In Raft, a committed entry is never lost. But a line is edited in this run."),
+            C::CountsEnough => f.write_str("The leader counts enough copies. The line “may_commit” has to agree, too."),
             C::KnowsFewer(leader) => write!(f, "The present leader, {leader}, does not know of enough copies itself."),
             C::RuleIsOff => f.write_str("In Raft, a committed entry is never lost. But this run lacks a rule."),
             C::RuleWasOff => f.write_str("In Raft, a committed entry is never lost. But a rule was off earlier in this run."),

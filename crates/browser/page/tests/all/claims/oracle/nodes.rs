@@ -4,12 +4,11 @@ use node::protocol::AdminRequest;
 use page::state::inside::node::Keeping;
 use page::state::ring::captions::{CaptionClaim, caption_claim};
 use page::state::ring::count::{Counted, count};
-use raft_core::{NodeId, Role, Standing};
+use raft_core::{Line, NodeId, Role, Standing};
 use story::cluster::Node;
 use story::members::{ChangeClaim, change_claim};
-use story::quorum::Tally;
 
-use super::{Oracle, is_count, knows_of, voter_sets};
+use super::{Oracle, knows_of, voter_sets};
 
 impl Oracle<'_> {
     pub(super) fn captions(&mut self) {
@@ -83,12 +82,14 @@ impl Oracle<'_> {
                     && !drawn.is_decided
                     && sets.len() == drawn.rows.len()
                     && drawn.rows.iter().zip(&sets).all(|(row, voters)| {
-                        let tally = Tally {
-                            count: row.filled.len(),
-                            needed: row.needed,
-                            all: row.all,
+                        let line = match drawn.what {
+                            Counted::Confirmations(_) => Line::CopiesNeeded,
+                            Counted::PreVotes | Counted::Votes => Line::VotesNeeded,
                         };
-                        is_count(ledger, tally, voters, has) && row.filled.iter().all(|id| has(*id))
+                        let count = voters.iter().filter(|id| has(**id)).count();
+                        (row.filled.len(), row.needed, row.all)
+                            == (count, ledger.needed_by(line, voters.len()), voters.len())
+                            && row.filled.iter().all(|id| has(*id))
                     })
             }
         };

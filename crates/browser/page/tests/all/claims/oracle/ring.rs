@@ -46,6 +46,12 @@ impl Oracle<'_> {
                     count < needed && self.is_strength(Tally { count, needed, all }, &ledger.ids)
                 }
                 Shortage::Apart => !self.any_reaches_majority(),
+                Shortage::Edited { count, needed, all } => {
+                    let voters = &voter_sets(members)[0];
+                    let reach = |id: &NodeId| voters.iter().filter(|other| ledger.reaches(*id, **other)).count();
+                    let best = ledger.ids.iter().filter(|id| ledger.works(**id)).map(reach).max();
+                    count < needed && (count, needed, all) == (best.unwrap_or(0), ledger.needed(all), voters.len())
+                }
             },
         };
         let words = format!("{claim}. {}", claim.detail());

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::fmt::Display;
 
 use raft_core::{Line, LogIndex, NodeId, Rule, Source, Term};
-use story::cards::{Check, Code, CodeValue, LogCell, RuleUse};
+use story::cards::{Check, Code, CodeValue, EditedLine, LogCell, RuleUse};
 use story::quorum::{Tally, Threshold};
 
 use super::values::topic_of;
@@ -27,6 +27,8 @@ impl Draft {
             rule: rule.to_owned(),
             source,
             rules_off: core.config().rules.ablated(),
+            is_edited: !core.edits().is_empty(),
+            edited_lines: Vec::new(),
             is_refusal: false,
             checks: Vec::new(),
             code: Vec::new(),
@@ -108,8 +110,21 @@ impl Draft {
     }
 
     /// Adds the count of these nodes against a true majority of a core's voters, even if the core is content with fewer. A joint
-    /// configuration has two counts.
-    pub(super) fn check_majority(self, core: &Core, nodes: &[NodeId], words: [&str; 2]) -> Draft {
+    /// configuration has two counts. In an edited run, the count is held against what the node needs by `line`.
+    pub(super) fn check_majority(self, core: &Core, line: Line, nodes: &[NodeId], words: [&str; 2]) -> Draft {
+        if !core.edits().is_empty() {
+            let counted = Threshold::on(line, core).count(core.view().configuration, &|id| nodes.contains(&id));
+            let tally = counted.weakest();
+            let words = [
+                "It counts as many nodes as it needs.",
+                "It counts fewer nodes than it needs.",
+            ];
+            return (self.check(tally.is_enough(), words, against(tally.count, tally.needed))).edited(
+                core,
+                line,
+                &[tally.all as u64],
+            );
+        }
         let counted = Threshold::Majority.count(core.view().configuration, &|id| nodes.contains(&id));
         let with = |draft: Draft, tally: Tally, words| {
             draft.check(tally.is_enough(), words, against(tally.count, tally.needed))
@@ -164,6 +179,12 @@ impl Draft {
         }
     }
 
+    /// Adds the edit of a line with the values of all its arguments, if the core has one.
+    pub(super) fn edited(mut self, core: &Core, line: Line, arguments: &[u64]) -> Draft {
+        add_edited(&mut self.rule, core, line, arguments);
+        self
+    }
+
     pub(super) fn switch(mut self, rule: Rule) -> Draft {
         self.rule.switch = Some(rule);
         self
@@ -171,6 +192,16 @@ impl Draft {
 
     pub(super) fn done(self) -> RuleUse {
         self.rule
+    }
+}
+
+/// Adds the edit of a line to a rule, if the core has one and the rule does not show it yet.
+pub(super) fn add_edited(rule: &mut RuleUse, core: &Core, line: Line, arguments: &[u64]) {
+    if let Some(edit) = core.edits().of(line)
+        && rule.edited_lines.iter().all(|shown| shown.edit != *edit)
+    {
+        let (edit, arguments) = (edit.clone(), arguments.to_vec());
+        rule.edited_lines.push(EditedLine { edit, arguments });
     }
 }
 

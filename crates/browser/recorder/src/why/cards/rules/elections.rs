@@ -18,9 +18,15 @@ pub(super) fn timeout(step: &Transition, timeout: Duration) -> RuleUse {
     let draft = if step.is_by_hand {
         draft.fact("Its timer was fired by hand.", String::new())
     } else {
-        draft
-            .fact("It has heard no leader and given no vote.", timeout.clone())
-            .explained_by(Topic::Timer)
+        let is_usual = [Line::RestartsTimer, Line::ObeysLeader]
+            .iter()
+            .all(|line| step.before.edits().of(*line).is_none());
+        let fact = if is_usual {
+            "It has heard no leader and given no vote."
+        } else {
+            "Nothing has restarted its timer."
+        };
+        draft.fact(fact, timeout.clone()).explained_by(Topic::Timer)
     };
     let asks_first = step.before.options().features.pre_vote;
     draft
@@ -158,7 +164,8 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         );
     }
     // A newer term frees the vote.
-    let given = view.voted_for.filter(|_| term == view.term);
+    let forgets = step.before.edits().decide(Line::ForgetsVote, &[term.0, view.term.0]) != 0;
+    let given = view.voted_for.filter(|_| !forgets);
     draft = if is_pre_vote && !step.before.config().rules.no_vote_while_led {
         draft
     } else if is_pre_vote {
@@ -172,6 +179,11 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
                 values,
             )
             .explained_by(Topic::Vote)
+            .edited(
+                &step.before,
+                Line::IsVoteFree,
+                &[given.is_some().into(), (given == Some(*candidate)).into()],
+            )
     };
     Some(
         match refusal {
@@ -235,6 +247,11 @@ fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Ter
         )
         .explained_by_entry(last)
         .about([(candidate, theirs.1), (view.id, ours.1)])
+        .edited(
+            &step.before,
+            Line::IsUpToDate,
+            &[theirs.0.0, theirs.1.0, ours.0.0, ours.1.0],
+        )
         .switch(Rule::CompareLogsBeforeVoting);
     let at_caller: [(&str, &dyn Display); 4] = [
         ("their_last_term", &theirs.0.0),
@@ -263,6 +280,7 @@ pub(super) fn count(step: &Transition) -> RuleUse {
         .refusal(!wins)
         .check_majority(
             &step.before,
+            Line::VotesNeeded,
             view.votes,
             ["A majority has voted for it.", "Too few have voted for it so far."],
         )
@@ -281,25 +299,27 @@ pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
     let (id, ours) = (step.id(), step.before.view().term);
     let theirs = step.message.as_ref().map_or(term, |(_, message)| message.term());
     let rule = "A higher term in a message shows that a node is out of date. It enters that term as a follower, also if it was the leader.";
-    Draft::new(
-        &step.before,
-        format!("{id} enters {term} as a follower."),
-        rule,
-        Source::HigherTerm,
-    )
-    .sent_by(step.message.as_ref().map_or(id, |(sender, _)| *sender))
-    .check(
-        theirs > ours,
-        ["The message has a higher term.", "The message has no higher term."],
-        compared(("term", theirs.0), ("currentTerm", ours.0)),
-    )
-    .explained_by(Topic::Term)
-    .code(
-        "higher-term",
-        &[("message.term()", &theirs.0), ("self.hard_state.term", &ours.0)],
-    )
-    .switch(Rule::NewerTermStepsDown)
-    .done()
+    let outcome = if theirs > ours || step.before.edits().is_empty() {
+        format!("{id} enters {term} as a follower.")
+    } else {
+        format!("{id} becomes a follower.")
+    };
+    Draft::new(&step.before, outcome, rule, Source::HigherTerm)
+        .sent_by(step.message.as_ref().map_or(id, |(sender, _)| *sender))
+        .check(
+            theirs > ours,
+            ["The message has a higher term.", "The message has no higher term."],
+            compared(("term", theirs.0), ("currentTerm", ours.0)),
+        )
+        .explained_by(Topic::Term)
+        .code(
+            "higher-term",
+            &[("message.term()", &theirs.0), ("self.hard_state.term", &ours.0)],
+        )
+        .edited(&step.before, Line::StepsDown, &[theirs.0, ours.0])
+        .edited(&step.before, Line::ForgetsVote, &[theirs.0, ours.0])
+        .switch(Rule::NewerTermStepsDown)
+        .done()
 }
 
 pub(super) fn follow(step: &Transition, leader: NodeId) -> RuleUse {

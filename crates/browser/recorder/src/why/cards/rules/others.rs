@@ -1,8 +1,9 @@
 //! The rules of starts, clients, snapshots and members, and those that keep a leader in place or move it.
 
 use ftqueue::Sequence;
-use raft_core::{Duration, Line, LogIndex, NodeId, ReadRound, Refusal, Rule, Rules, Source, Term};
+use raft_core::{Duration, Edit, Line, LogIndex, NodeId, ReadRound, Refusal, Rule, Source, Term};
 use story::cards::RuleUse;
+use story::quorum::Threshold;
 
 use super::draft::{Draft, compared, optional, term_at};
 use crate::why::cards::transition::{Core, Transition};
@@ -39,20 +40,31 @@ pub(in crate::why::cards) fn start(core: &Core) -> RuleUse {
 
 /// Returns how many of so many voters a decision needs.
 pub(in crate::why::cards) fn majority(core: &Core, voters: usize) -> RuleUse {
-    let needed = if core.config().rules.full_majority {
-        voters / 2 + 1
+    let [votes, copies] = [Line::VotesNeeded, Line::CopiesNeeded].map(|line| Threshold::on(line, core).needed(voters));
+    let outcome = if votes == copies {
+        format!("A decision needs {votes} of {voters} voters.")
     } else {
-        (voters / 2).max(1)
+        format!("An election needs {votes} of {voters} voters, and a commit needs {copies}.")
     };
     let rule = "Elections and commits need more than half of all voters, whether these run or not. So two groups can never both decide.";
+    Draft::new(core, outcome, rule, Source::Elections)
+        .line(core, Line::VotesNeeded, &[("voters", &voters)])
+        .edited(core, Line::VotesNeeded, &[voters as u64])
+        .edited(core, Line::CopiesNeeded, &[voters as u64])
+        .switch(Rule::FullMajority)
+        .done()
+}
+
+/// Returns how an edit decides with these arguments.
+pub(in crate::why::cards) fn decision(core: &Core, edit: &Edit, arguments: &[u64]) -> RuleUse {
+    let (id, line) = (core.view().id, edit.line());
     Draft::new(
         core,
-        format!("A decision needs {needed} of {voters} voters."),
-        rule,
-        Source::Elections,
+        format!("{id} follows the edited line."),
+        line.reason(),
+        line.source(),
     )
-    .line(core, Line::VotesNeeded, &[("voters", &voters)])
-    .switch(Rule::FullMajority)
+    .edited(core, line, arguments)
     .done()
 }
 
@@ -144,7 +156,7 @@ pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
     let id = step.id();
     let rule = "A leader may have been replaced without knowing it. So before it answers a read, a majority must answer a new round of heartbeats.";
     // Almost any missing rule can mislead it: a miscounted round, an old one, or a second leader of its term.
-    let (outcome, finding) = if step.before.config().rules == Rules::default() {
+    let (outcome, finding) = if step.before.is_raft() {
         (
             format!("{id} knows that it still led when the read arrived."),
             "A majority has answered this round.",
@@ -173,14 +185,17 @@ pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
 pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUse {
     let (id, last) = (step.id(), step.before.view().last_index());
     let rule = "The leader has deleted old entries, and kept only their result. A follower that needs one of them gets this snapshot instead.";
-    let outcome = if step.before.config().rules.drop_log_behind_snapshot {
+    let has_last_entry = term_at(&step.before, index) == Some(term);
+    let edit = step.before.edits().of(Line::KeepsLog);
+    let drops_log = step.before.config().rules.drop_log_behind_snapshot;
+    let outcome = if edit.map_or(drops_log, |edit| edit.decide(&[has_last_entry.into()]) == 0) {
         format!("{id} replaces its log and its queues with the snapshot.")
     } else {
         format!("{id} replaces its queues with the snapshot, and keeps any later entries.")
     };
     Draft::new(&step.before, outcome, rule, Source::InstallSnapshot)
         .check(
-            term_at(&step.before, index) != Some(term),
+            !has_last_entry,
             [
                 "It lacks the snapshot’s last entry.",
                 "It has the snapshot’s last entry.",
@@ -190,6 +205,7 @@ pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUs
         .explained_by_entry(index)
         .about([(id, index)])
         .code("install", &[("index", &index), ("term", &term.0)])
+        .edited(&step.before, Line::KeepsLog, &[has_last_entry.into()])
         .done()
 }
 

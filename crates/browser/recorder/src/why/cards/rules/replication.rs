@@ -1,6 +1,6 @@
 //! The rules by which entries are stored, confirmed, committed and applied.
 
-use raft_core::{Event, Line, LogIndex, Message, NodeId, Role, Rule, Source, Term};
+use raft_core::{AppendEntriesReply, AppendOutcome, Event, Line, LogIndex, Message, NodeId, Role, Rule, Source, Term};
 use story::cards::RuleUse;
 use story::quorum::Threshold;
 
@@ -65,6 +65,7 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
                     Line::ObeysLeader,
                     &[("their_term", &append.term.0), ("our_term", &view.term.0)],
                 )
+                .edited(&step.before, Line::ObeysLeader, &[append.term.0, view.term.0])
                 .switch(Rule::RefuseStaleAppend)
                 .done(),
         );
@@ -100,6 +101,12 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
             compared(("prevLogIndex", previous.0), ("log.length", view.last_index().0)),
         ),
     };
+    let arguments = [
+        ours.is_some().into(),
+        append.prev_log_term.0,
+        ours.unwrap_or_default().0,
+        append.entries.len() as u64,
+    ];
     let found = format!("{:?}", ours.map(|term| term.0));
     let draft = draft
         .check(
@@ -120,6 +127,8 @@ pub(in crate::why::cards) fn append(step: &Transition) -> Option<RuleUse> {
     Some(
         draft
             .line(&step.before, Line::ContinuesLog, &[])
+            .edited(&step.before, Line::ObeysLeader, &[append.term.0, view.term.0])
+            .edited(&step.before, Line::ContinuesLog, &arguments)
             .switch(Rule::CheckPreviousEntry)
             .done(),
     )
@@ -129,7 +138,9 @@ pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Op
     let (id, view, leader) = (step.id(), step.before.view(), step.message.as_ref()?.0);
     let ours = term_at(&step.before, index)?;
     let rule = "Where a follower’s log contradicts the leader’s, the leader’s wins. A dropped entry is never a committed one, because the leader has all that earlier terms committed.";
-    let outcome = if step.before.config().rules.drop_tail_on_conflict {
+    let (edit, conflicts) = (step.before.edits().of(Line::DropsTail), [(ours != theirs).into()]);
+    let drops_tail = step.before.config().rules.drop_tail_on_conflict;
+    let outcome = if edit.map_or(drops_tail, |edit| edit.decide(&conflicts) != 0) {
         format!("{id} drops its log from entry {index} on.")
     } else {
         format!("{id} replaces entry {index}, and keeps any entries after the leader’s.")
@@ -154,7 +165,12 @@ pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Op
                 ("first_new.term", &theirs.0),
             ],
         );
-    Some(draft.switch(Rule::DropTailOnConflict).done())
+    Some(
+        draft
+            .edited(&step.before, Line::DropsTail, &conflicts)
+            .switch(Rule::DropTailOnConflict)
+            .done(),
+    )
 }
 
 pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex) -> Option<RuleUse> {
@@ -167,36 +183,53 @@ pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex)
         .find(|it| it.id == follower)?
         .match_index;
     let rule = "A leader cannot see other disks. It counts a copy only when the follower has confirmed it.";
-    let draft = Draft::new(
-        &step.before,
-        format!("{id} notes that {follower} has confirmed entry {index}."),
-        rule,
-        Source::AppendEntries,
-    )
-    .sent_by(follower)
-    .check(
-        index > known,
-        [
-            "The reply confirms more than before.",
-            "The reply confirms nothing new.",
-        ],
-        compared(
-            ("matchIndex", index.0),
-            (&format!("matchIndex[{}]", follower.0), known.0),
+    let (outcome, index) = match &step.message {
+        // An edit can count another index than the confirmed one.
+        Some((
+            _,
+            Message::AppendEntriesReply(AppendEntriesReply {
+                outcome: AppendOutcome::Matched { match_index },
+                ..
+            }),
+        )) if !step.before.edits().is_empty() => (
+            format!("{id} counts the log of {follower} up to entry {index}."),
+            *match_index,
         ),
+        _ => (
+            format!("{id} notes that {follower} has confirmed entry {index}."),
+            index,
+        ),
+    };
+    let draft = Draft::new(&step.before, outcome, rule, Source::AppendEntries)
+        .sent_by(follower)
+        .check(
+            index > known,
+            [
+                "The reply confirms more than before.",
+                "The reply confirms nothing new.",
+            ],
+            compared(
+                ("matchIndex", index.0),
+                (&format!("matchIndex[{}]", follower.0), known.0),
+            ),
+        )
+        .explained_by(|_| Topic::Entry(follower, index.max(LogIndex(1))))
+        .about([(follower, index)])
+        .code(
+            "confirmation",
+            &[("match_index", &index), ("progress.match_index", &known)],
+        )
+        .line(
+            &step.before,
+            Line::MatchIndex,
+            &[("known", &known), ("confirmed", &index)],
+        );
+    let last = step.before.view().last_index();
+    Some(
+        draft
+            .edited(&step.before, Line::MatchIndex, &[known.0, index.min(last).0, last.0])
+            .done(),
     )
-    .explained_by(|_| Topic::Entry(follower, index.max(LogIndex(1))))
-    .about([(follower, index)])
-    .code(
-        "confirmation",
-        &[("match_index", &index), ("progress.match_index", &known)],
-    )
-    .line(
-        &step.before,
-        Line::MatchIndex,
-        &[("known", &known), ("confirmed", &index)],
-    );
-    Some(draft.done())
 }
 
 pub(super) fn retry(step: &Transition, follower: NodeId, refused: LogIndex, next: LogIndex) -> RuleUse {
@@ -227,7 +260,7 @@ pub(super) fn commit(step: &Transition, from: LogIndex, index: LogIndex, copies:
     )
     .code("commit-count", &[("to", &index), ("self.commit_index", &from)]);
     Some(
-        own_term_code(draft, &step.after, term)
+        own_term_code(draft, &step.after, term, from)
             .switch(Rule::FullMajority)
             .done(),
     )
@@ -252,7 +285,7 @@ pub(in crate::why::cards) fn held_commit(core: &Core, index: LogIndex) -> Option
         |index: LogIndex| -> Vec<NodeId> { ends().filter(|(_, end)| *end >= index).map(|(id, _)| id).collect() };
     let is_on_majority = |index: &LogIndex| {
         let holders = holders(*index);
-        Threshold::of(core.config().rules)
+        Threshold::on(Line::CopiesNeeded, core)
             .count(view.configuration, &|id| holders.contains(&id))
             .weakest()
             .is_enough()
@@ -280,7 +313,9 @@ pub(in crate::why::cards) fn held_commit(core: &Core, index: LogIndex) -> Option
                     ],
                 )
                 .switch(Rule::FullMajority),
-            term if term != view.term => own_term_code(draft, core, term).switch(Rule::CommitOwnTermOnly),
+            term if term != view.term || core.edits().of(Line::MayCommit).is_some() => {
+                own_term_code(draft, core, term, view.commit_index).switch(Rule::CommitOwnTermOnly)
+            }
             _ => draft
                 .check(
                     false,
@@ -312,6 +347,7 @@ fn commit_checks(core: &Core, outcome: String, (index, term): (LogIndex, Term), 
     Draft::new(core, outcome, rule, source)
         .check_majority(
             core,
+            Line::CopiesNeeded,
             copies,
             ["A majority has confirmed it.", "Too few have confirmed it."],
         )
@@ -326,11 +362,13 @@ fn commit_checks(core: &Core, outcome: String, (index, term): (LogIndex, Term), 
         .about([(view.id, index)])
 }
 
-fn own_term_code(draft: Draft, core: &Core, term: Term) -> Draft {
-    let ours = core.view().term.0;
+/// Adds the lines that decide about an entry of this term, while the log is committed up to `committed`.
+fn own_term_code(draft: Draft, core: &Core, term: Term, committed: LogIndex) -> Draft {
+    let (ours, oldest) = (core.view().term.0, term_at(core, committed.next()).unwrap_or_default());
     draft
         .code("commit-term", &[("term", &term.0), ("self.hard_state.term", &ours)])
         .line(core, Line::MayCommit, &[("entry_term", &term.0), ("our_term", &ours)])
+        .edited(core, Line::MayCommit, &[term.0, oldest.0, ours])
 }
 
 pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleUse> {
@@ -370,7 +408,13 @@ pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleU
         Line::FollowerCommit,
         &[("leader_commit", &append.leader_commit), ("last_new_index", &matched)],
     );
-    Some(draft.switch(Rule::CommitBoundedByMatch).done())
+    let arguments = [append.leader_commit.0, matched, step.after.view().last_index().0];
+    Some(
+        draft
+            .edited(&step.before, Line::FollowerCommit, &arguments)
+            .switch(Rule::CommitBoundedByMatch)
+            .done(),
+    )
 }
 
 pub(super) fn apply(step: &Transition, first: LogIndex, last: LogIndex) -> RuleUse {

@@ -1,0 +1,248 @@
+//! The sentences that only an edited run has: where an edit first decides otherwise than Raft, and which guard stands in its way.
+
+use std::fmt;
+
+use raft_core::{Edit, IgnoreReason, Instant, Line, NodeId, Term, ValueKind};
+use serde::{Deserialize, Serialize};
+use trace::edits::{FirstDifference, value, with_values};
+
+use crate::episodes::{Claim, Episode, Sentence};
+use crate::harm::{episode_at, insert};
+
+/// The most characters of an edit with its values that a sentence quotes. *Why?* shows a longer one.
+const QUOTED_MAX: usize = 32;
+/// So many episodes in a row that no action has caused are told. One sentence counts the rest.
+const UNPROMPTED_MAX: usize = 3;
+
+/// A statement about nodes that follow an edit.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the comment of each variant explains its fields")]
+pub enum OfEdit {
+    /// The node comes to the line of this edit.
+    Asks { node: NodeId, edit: Edit },
+    /// The line has these arguments there. [`OfEdit::Decides`] follows.
+    Sees {
+        node: NodeId,
+        edit: Edit,
+        arguments: Vec<u64>,
+    },
+    /// With these arguments, the edit gives the node another result than Raft, and that has an effect.
+    Decides {
+        node: NodeId,
+        edit: Edit,
+        arguments: Vec<u64>,
+    },
+    /// The node ignores a message of `from`, because of a check that figure 2 does not have.
+    Guards { node: NodeId, from: NodeId, guard: Guard },
+    /// The leader becomes a follower because of a message, whose term need not be newer.
+    StopsLeading { node: NodeId },
+    /// Since the sentence before, so many further elections were won, and no action has come.
+    GoesOnSo { elections: usize },
+    /// No node leads at the end of a stall, and this is the highest term.
+    Leaderless { term: Term },
+}
+
+/// A check of FTQueue that never fails with Raft's own lines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Guard {
+    /// The message contradicts an entry that the node has committed.
+    Committed,
+    /// The node leads this term, or follows another leader of it.
+    OneLeader,
+    /// No correct node sends such a message.
+    Malformed,
+}
+
+impl Guard {
+    /// Returns the guard that ignores a message for this reason, if one does.
+    pub fn of(reason: IgnoreReason) -> Option<Guard> {
+        match reason {
+            IgnoreReason::ContradictsCommitted { .. } => Some(Guard::Committed),
+            IgnoreReason::SecondLeader { .. } => Some(Guard::OneLeader),
+            IgnoreReason::Malformed { .. } => Some(Guard::Malformed),
+            _ => None,
+        }
+    }
+}
+
+impl OfEdit {
+    /// Returns the statements about the first difference, which this edit has made.
+    pub fn of_difference(first: &FirstDifference, edit: &Edit) -> Vec<OfEdit> {
+        let (node, values) = (first.node, || (edit.clone(), first.arguments.clone()));
+        let mut all = vec![OfEdit::Asks {
+            node,
+            edit: edit.clone(),
+        }];
+        if situation(node, edit.line(), &first.arguments).is_some() {
+            let (edit, arguments) = values();
+            all.push(OfEdit::Sees { node, edit, arguments });
+        }
+        let (edit, arguments) = values();
+        all.push(OfEdit::Decides { node, edit, arguments });
+        all
+    }
+
+    /// Reports whether a sentence of the same instant leads to it.
+    fn follows(&self, told: &Claim) -> bool {
+        use Claim as C;
+        let is_about_log = matches!(self, OfEdit::Asks { edit, .. } if edit.line() > Line::VotesNeeded);
+        match told {
+            C::Edited(_) | C::TimesOut { .. } | C::Stands { .. } | C::Beats { .. } => true,
+            C::Wins { .. } | C::Elected { .. } | C::Loses { .. } | C::Adds { .. } | C::Written { .. } => is_about_log,
+            _ => false,
+        }
+    }
+
+    /// Returns the node that it is about.
+    pub(crate) fn actor(&self) -> Option<NodeId> {
+        match *self {
+            OfEdit::Asks { node, .. }
+            | OfEdit::Sees { node, .. }
+            | OfEdit::Decides { node, .. }
+            | OfEdit::Guards { node, .. }
+            | OfEdit::StopsLeading { node } => Some(node),
+            OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } => None,
+        }
+    }
+}
+
+impl Claim {
+    /// Returns the node that decides, if it tells the first difference of an edited run.
+    pub fn first_difference(&self) -> Option<NodeId> {
+        match self {
+            Claim::Edited(OfEdit::Decides { node, .. }) => Some(*node),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for OfEdit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            OfEdit::Asks { node, edit } => format!("{node} reaches the edited line: {}", edit.line().question()),
+            OfEdit::Sees { node, edit, arguments } => situation(*node, edit.line(), arguments).unwrap_or_default(),
+            OfEdit::Leaderless { term } => format!("No node leads, although the elections have come to {term}."),
+            OfEdit::Decides { node, edit, arguments } => decision(*node, edit, arguments),
+            OfEdit::Guards { node, from, guard } => match guard {
+                Guard::Committed => {
+                    format!("FTQueue’s own guard: {node} never drops a committed entry, so it ignores {from}.")
+                }
+                Guard::OneLeader => {
+                    format!("FTQueue’s own guard: {node} knows another leader of this term, so it ignores {from}.")
+                }
+                Guard::Malformed => {
+                    format!("FTQueue’s own guard: {node} ignores a message of {from} that no correct node sends.")
+                }
+            },
+            OfEdit::StopsLeading { node } => format!("{node} gets a message, and stops leading."),
+            OfEdit::GoesOnSo { elections } => format!("It goes on like this, with {elections} more elections."),
+        })
+    }
+}
+
+/// Returns the arguments of a line in words, if they are numbers that the sentence about its decision would not explain.
+fn situation(node: NodeId, line: Line, arguments: &[u64]) -> Option<String> {
+    use Line as L;
+    Some(match (line, arguments) {
+        (L::IsUpToDate, [0, 0, 0, 0]) => "Both logs are still empty.".to_owned(),
+        (L::IsUpToDate, [their_term, their_index, our_term, our_index]) => format!(
+            "The candidate’s last entry is {their_index}, from term {their_term}. {node}’s is {our_index}, from term {our_term}."
+        ),
+        (L::StepsDown | L::ForgetsVote | L::CountsVote | L::ObeysLeader | L::CountsReply, [theirs, ours]) => {
+            format!("The message is from term {theirs}, and {node} is in term {ours}.")
+        }
+        (L::MatchIndex, [_, confirmed, ours]) => {
+            format!("The follower confirms its log up to index {confirmed}. The leader’s log ends at {ours}.")
+        }
+        (L::MayCommit, [entry, oldest, ours]) => {
+            format!(
+                "The leader’s term is {ours}, the entry’s {entry}, and that of the oldest uncommitted one {oldest}."
+            )
+        }
+        _ => return None,
+    })
+}
+
+fn decision(node: NodeId, edit: &Edit, arguments: &[u64]) -> String {
+    let (line, result) = (edit.line(), edit.decide(arguments));
+    let body = with_values(edit, arguments);
+    let quoted = if body == value(line.result(), result) || body.len() > QUOTED_MAX {
+        String::new()
+    } else if body.contains(char::is_alphabetic) {
+        // A translation leaves a quotation as it is.
+        [": “", &body, "”"].concat()
+    } else {
+        [": ", &body].concat()
+    };
+    match (line.result(), result, line.decide(arguments)) {
+        (ValueKind::Bool, 0, _) => format!("{node} says no{quoted}. Raft would say yes."),
+        (ValueKind::Bool, ..) => format!("{node} says yes{quoted}. Raft would say no."),
+        (ValueKind::Number, _, raft) => format!("{node} says {result}{quoted}. Raft would say {raft}."),
+    }
+}
+
+/// Gives each statement its sentence, before those about its effects. Then shortens what repeats without any action.
+pub fn tell(episodes: &mut Vec<Episode>, statements: Vec<(Instant, OfEdit)>) {
+    for (at, statement) in statements {
+        let episode = episode_at(episodes, at, "the edit decides");
+        let is_same_refusal = |told: &&mut Sentence| matches!((&told.claim, &statement), (Claim::Protects { node: one, .. }, OfEdit::Guards { node, .. }) if one == node && told.at == at);
+        if let Some(told) = episode.sentences.iter_mut().find(is_same_refusal) {
+            told.claim = Claim::Edited(statement);
+            continue;
+        }
+        // The sentences about an action have its instant, and come first.
+        let is_action = episode.author.is_some() && at == episode.began;
+        let is_earlier =
+            |told: &Sentence| told.at < at || (told.at == at && (is_action || statement.follows(&told.claim)));
+        let place = episode
+            .sentences
+            .iter()
+            .rposition(is_earlier)
+            .map_or(0, |last| last + 1);
+        insert(episode, place, at, Claim::Edited(statement));
+    }
+    shorten(episodes);
+}
+
+/// Replaces all but the first of many unprompted episodes in a row by the number of their elections.
+fn shorten(episodes: &mut Vec<Episode>) {
+    let is_routine = |episode: &Episode| {
+        let is_usual = |told: &Sentence| {
+            use Claim as C;
+            matches!(
+                told.claim,
+                C::Elected { .. }
+                    | C::Loses { .. }
+                    | C::Differs { .. }
+                    | C::GoesBack { .. }
+                    | C::Drops { .. }
+                    | C::Replaces { .. }
+            )
+        };
+        episode.author.is_none() && episode.sentences.iter().all(is_usual)
+    };
+    let mut start = 0;
+    while start < episodes.len() {
+        let end = start + episodes[start..].iter().take_while(|it| is_routine(it)).count();
+        let kept = start + UNPROMPTED_MAX;
+        start = end + 1;
+        if end <= kept + 1 {
+            continue;
+        }
+        let untold = Vec::from_iter(episodes.drain(kept..end).flat_map(|episode| episode.sentences));
+        let elections = untold
+            .iter()
+            .filter(|told| matches!(told.claim, Claim::Elected { .. }))
+            .count();
+        if let (Some(last), 2..) = (untold.last(), elections) {
+            let episode = &mut episodes[kept - 1];
+            insert(
+                episode,
+                episode.sentences.len(),
+                last.at,
+                Claim::Edited(OfEdit::GoesOnSo { elections }),
+            );
+        }
+        start = kept + 1;
+    }
+}
