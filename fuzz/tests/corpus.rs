@@ -87,6 +87,7 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 15] {
         "title: T\nstep: S\nname: x = a follower that lags\nask: {x}?\nanswer: x\nbecause: {guess}",
         "title: T\nstep: S\nask: Q\nright: A\nif: push 1 42 is on two disks\nwrong: B\nif: not all run",
         "title: T\nkind: challenge\nstep: S\ntask: T\nallow: start\ngoal: G\nif: all run\nsolution: S\ndo: start all",
+        "title: T\nstep: S\ndo: start all\nedit: copies_needed = 1\nedit: may_commit = if our_term > 1 { true } else { false }\nwait: harm is done",
         "title: T\nrun: abc\nstep: S\nafter: 2.5 s\nmark: here\nlight: logs",
         "title: T\nstep: S\nsay: {the term}\nand\ntitle: Ü\nstep: S\nsay: {{\n  {queue 1}",
     ];

@@ -77,6 +77,11 @@ const PATHS: &[(&str, &[Group])] = &[
     ("tests/tests/page/endurance.rs", &[Browser, Crashes]),
     ("tests/tests/page/installed.rs", &[Package, Install]),
     ("www", PAGE),
+    // A long test holds the answer of each question against the verdict on its edit.
+    (
+        "www/texts/en/lessons",
+        &[Sweeps, Long, Install, Browser, Firefox, WebKit, Crashes],
+    ),
 ];
 
 /// Returns the groups that are due since `commit` in the repository at `root`, each with its reason.

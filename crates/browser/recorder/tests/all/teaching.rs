@@ -115,6 +115,21 @@ fn an_unfinished_step_is_saved_on_a_page_that_never_had_its_run() {
     assert!(matches!(checked, TeachReport::Checked(_)), "{checked:?}");
 }
 
+#[test]
+fn a_lesson_that_is_written_over_an_edited_run_has_its_edits() {
+    let (mut page, edit) = (Page::new(5, 0), "copies_needed = 1");
+    page.open(
+        "edited.txt",
+        SCRIPTED.replace("do:", &format!("edit: {edit}\ndo:")).into_bytes(),
+    );
+    let edits = open_read(&mut page).edits;
+    assert_eq!(edits, trace::edits::parse(edit).unwrap());
+    let (step, _) = step_at(&mut page, 800_000);
+    let (other, view) = learner(&checked(&mut page, vec![step]));
+    assert_eq!(view.edits, edits);
+    assert!(other.panel_text().contains("is_edited: true"));
+}
+
 /// Crashes the leader in a branch, and drafts a question about the next leader. Returns the draft and the old leader.
 fn failover(page: &mut Page) -> (Draft, u8) {
     let (first, found) = step_at(page, 800_000);
