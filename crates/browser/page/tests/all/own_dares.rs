@@ -1,14 +1,18 @@
 //! Lessons with edits, and the dare for any change: from the request to the comparison with Raft.
 
+use node::codec::decode;
 use page_protocol::{
     ChangeOfRaft, ConfirmableAction, DarePosition, LearnRequest, NO_ANSWER, OwnDare, Request, TeachRequest, ToRecorder,
 };
 use raft_core::{Instant, NodeId, Rule};
+use story::requests::{EpisodeRequest as Ask, Pair, Passage};
+use story::what_if::{Change, Ending};
 use trace::UserAction;
 use trace::edits::parse;
 use translation::Catalogue;
 
-use crate::dares::{dare, play};
+use crate::dares::{dare, play, steps};
+use crate::sharing::{link, reader};
 use crate::tab::Tab;
 use crate::told_lessons::{self, learn};
 use crate::told_runs::{checked_story, look_at, tab, text};
@@ -68,8 +72,8 @@ fn a_dare_with_an_edit_is_labelled_and_its_link_brings_the_win_back() {
         let is_stalled = won.position == Some(DarePosition::Stalled);
         assert_eq!((harm.is_none(), is_stalled), (is_stuck, is_stuck), "{edit}: {told}");
 
-        let (mut later, (file, link)) = (tab(), own.read.clone().unwrap());
-        later.send(ToRecorder::Teach(TeachRequest::ReadLink(link.unwrap())));
+        let (mut later, (file, base64)) = (tab(), own.read.clone().unwrap());
+        later.send(ToRecorder::Teach(TeachRequest::ReadLink(base64.unwrap())));
         assert_eq!(later.read.as_ref().unwrap().0, file);
         learn(&mut later, LearnRequest::Open(file, own.lesson.bookmark.clone()));
         assert_eq!(
@@ -80,6 +84,35 @@ fn a_dare_with_an_edit_is_labelled_and_its_link_brings_the_win_back() {
 
         learn(&mut later, LearnRequest::Undo);
         assert!(!dare(&later).shows_win(), "{edit}");
+    }
+}
+
+#[test]
+fn the_same_moves_with_raft_neither_harm_nor_stall_also_in_a_link() {
+    let of_edits = WINS.map(|(edit, is_stuck, moves)| (edited(edit), is_stuck, moves));
+    let of_rule = (
+        ChangeOfRaft::Without(Rule::VoteOnce),
+        false,
+        "cut 2, cut 3, repair 1, fire 2 3",
+    );
+    for (change, is_stuck, moves) in of_edits.into_iter().chain([of_rule]) {
+        let mut own = open(change, 3, is_stuck);
+        play(&mut own, &Vec::from_iter(moves.split(", ")));
+        let (won, told) = (dare(&own), checked_story(&mut own));
+        assert!(won.shows_win(), "{moves}: {}", text(&told));
+        let passage = Passage::after(told.run, &told.episodes, won.began, won.stands_at).unwrap();
+        let pair: Pair = decode(&own.ask(&Ask::Compare(passage.clone(), Change::AllRules))).unwrap();
+        let (Ending { real, other }, context) =
+            (&pair.ending, format!("{moves}: {:#?}", steps(&pair, Change::AllRules)));
+        assert_eq!((real.harm, real.waiting.is_some()), (won.harm, is_stuck), "{context}");
+        assert!(pair.stop.is_some() && other.harm.is_none(), "{context}");
+        assert!(!is_stuck || other.waiting.is_none(), "{context}");
+
+        let mut reading = reader(&link(&mut own, &passage, Some(Change::AllRules)));
+        let linked: Option<(Passage, Change)> = decode(&reading.ask(&Ask::Linked)).unwrap();
+        let (passage, change) = linked.unwrap();
+        let again: Pair = decode(&reading.ask(&Ask::Compare(passage, change))).unwrap();
+        assert_eq!(again.ending, pair.ending, "{context}");
     }
 }
 
