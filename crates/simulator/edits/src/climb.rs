@@ -28,6 +28,8 @@ const PLANS_FOR_CLIENT: Range<u64> = 1 << 32..(1 << 32) + 1_600;
 const STEPS_FOR_CLIENT_MAX: usize = 60;
 /// The most work for the reduction of a run with timers: the seconds of all tries, times their nodes.
 const NODE_SECONDS_MAX: u64 = 16_000;
+/// The most events of a run with timers. Raft needs a tenth of these, but an edit can keep its nodes busy up to the run's last deadline.
+const EVENTS_OF_RUN_MAX: u64 = 200_000;
 /// A verdict is about clusters of at least this size.
 const NODES_MIN: u8 = 3;
 
@@ -249,15 +251,19 @@ impl<'a> Climb<'a> {
         })
     }
 
-    /// Looks for harm and stalls in runs with timers, and reduces what it finds.
-    pub(crate) fn try_runs(&mut self, mut runs: Vec<Scenario>, part: f64) -> Result<(), End> {
+    /// Looks for harm and stalls in runs with timers, and reduces what it finds. Returns the number of their events.
+    pub(crate) fn try_runs(&mut self, mut runs: Vec<Scenario>, part: f64) -> Result<u64, End> {
         if self.stall.is_some() {
             // The wait for a commit takes most of the time of a run that stalls.
             runs.iter_mut().for_each(|run| run.settings.checks_liveness = false);
         }
-        let violations = self.on_threads(&runs, (1, part), |run| sim::run(run, |_| true).violation)?;
-        (runs.into_iter().zip(violations))
-            .try_for_each(|(run, violation)| violation.map_or(Ok(()), |violation| self.keep(run, &violation)))
+        let outcomes = self.on_threads(&runs, (1, part), |run| sim::run(run, |so_far| so_far.events < EVENTS_OF_RUN_MAX))?;
+        for (run, outcome) in runs.into_iter().zip(&outcomes) {
+            if let Some(violation) = &outcome.violation {
+                self.keep(run, violation)?;
+            }
+        }
+        Ok(outcomes.iter().map(|outcome| outcome.events).sum())
     }
 
     /// Reduces a run with timers that has harm or the first stall, and keeps it.

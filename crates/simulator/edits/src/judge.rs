@@ -1,12 +1,13 @@
 //! The order of the searches for an edit: from quick ones to long ones, until one finds harm.
 //!
 //! 1. Small searches of all states.
-//! 2. The situations, for a stall. The search for harm goes on after one.
+//! 2. The situations and short storms, for a stall. The search for harm goes on after one.
 //! 3. Random plays, half of them from prepared positions.
 //! 4. Seeds.
 //! 5. Larger searches of all states, also from prepared positions.
 
 use raft_core::{Edits, Features};
+use sim::Scenario;
 
 use crate::climb::{Climb, End};
 use crate::seeds;
@@ -19,10 +20,15 @@ use crate::verdict::{Effort, Stall, Verdict, Way, is_stall};
 /// The number of random plans, and of seeds.
 const PLANS: u64 = 16_000;
 const SEEDS: u64 = 480;
+/// The number of seeds that end with a bare majority.
+const STORMS: u64 = 240;
+/// The most events of all runs of one kind of seeds. Raft needs less than a third, but an edit can make its nodes very busy.
+const EVENTS_MAX: u64 = 6_000_000;
 /// So many seeds are tried before their results are looked at.
 const SEEDS_AT_ONCE: u64 = 12;
 /// The time that the other searches take, as the work of a search of all states that takes as long.
 const WORK_OF_SITUATIONS: u64 = 2;
+const WORK_OF_STORMS: u64 = 3;
 const WORK_OF_PLANS: u64 = 28;
 const WORK_OF_SEEDS: u64 = 12;
 
@@ -36,7 +42,7 @@ pub fn judge(edits: &Edits, mut goes_on: impl FnMut(Effort<'_>) -> bool) -> Opti
 
 fn try_all(climb: &mut Climb<'_>, edits: &Edits) -> Result<(), End> {
     let of_rungs: u64 = FIRST_RUNGS.iter().chain(&LATER_RUNGS).map(|rung| rung.work_max).sum();
-    let share = |work: u64| work as f64 / (of_rungs + WORK_OF_SITUATIONS + WORK_OF_PLANS + WORK_OF_SEEDS) as f64;
+    let share = |work: u64| work as f64 / (of_rungs + WORK_OF_SITUATIONS + WORK_OF_STORMS + WORK_OF_PLANS + WORK_OF_SEEDS) as f64;
     let try_rungs = |climb: &mut Climb<'_>, rungs: &[Rung]| {
         rungs.iter().try_for_each(|rung| {
             climb.begin(Way::States, share(rung.work_max));
@@ -46,19 +52,51 @@ fn try_all(climb: &mut Climb<'_>, edits: &Edits) -> Result<(), End> {
     try_rungs(climb, &FIRST_RUNGS)?;
     climb.begin(Way::Situations, share(WORK_OF_SITUATIONS));
     try_situations(climb, edits)?;
+    climb.begin(Way::Situations, share(WORK_OF_STORMS));
+    if climb.stall.is_none() {
+        try_storms(climb, edits)?;
+    }
     climb.begin(Way::Plays, share(WORK_OF_PLANS));
     climb.try_plays(PLANS)?;
 
     climb.begin(Way::Situations, 0.0);
-    let of_situations = SITUATIONS.iter().flat_map(|situation| situation.runs(edits));
-    climb.try_runs(of_situations.collect(), 0.0)?;
+    let of_situations = Vec::from_iter(SITUATIONS.iter().flat_map(|situation| situation.runs(edits)));
+    try_seeds(climb, of_situations.len() as u64, |number| of_situations[number as usize].clone())?;
     climb.begin(Way::Seeds, share(WORK_OF_SEEDS));
-    (climb.searched.seeds, climb.searched.seconds) = (SEEDS, seeds::SECONDS);
-    (0..SEEDS).step_by(SEEDS_AT_ONCE as usize).try_for_each(|first| {
-        let runs = (first..first + SEEDS_AT_ONCE).map(|seed| seeds::run_of(seed, edits));
-        climb.try_runs(runs.collect(), first as f64 / SEEDS as f64)
-    })?;
+    climb.searched.seconds = seeds::SECONDS;
+    climb.searched.seeds = try_seeds(climb, SEEDS, |seed| seeds::run_of(seed, edits))?;
     try_rungs(climb, &LATER_RUNGS)
+}
+
+/// Tries runs with timers for harm and stalls, and returns how many fit into the bound on events.
+fn try_seeds(climb: &mut Climb<'_>, seeds: u64, run_of: impl Fn(u64) -> Scenario) -> Result<u64, End> {
+    let (mut tried, mut events) = (0, 0);
+    while tried < seeds && events < EVENTS_MAX {
+        let part = (tried as f64 / seeds as f64).max(events as f64 / EVENTS_MAX as f64);
+        let batch = tried..seeds.min(tried + SEEDS_AT_ONCE);
+        tried = batch.end;
+        events += climb.try_runs(batch.map(&run_of).collect(), part)?;
+    }
+    if std::env::var("VP").is_ok() { eprintln!("{tried} {events}"); } //DBG
+    Ok(tried)
+}
+
+/// Looks for a stall that needs logs which no situation has. Harm is left to the later searches, which find shorter runs.
+fn try_storms(climb: &mut Climb<'_>, edits: &Edits) -> Result<(), End> {
+    let mut events = 0;
+    for seed in 0..STORMS {
+        climb.report(seed as f64 / STORMS as f64)?;
+        let run = seeds::storm_of(seed, edits);
+        let outcome = sim::run(&run, |_| true);
+        if let Some(violation) = outcome.violation.filter(is_stall) {
+            climb.keep(run, &violation)?;
+        }
+        events += outcome.events;
+        if climb.stall.is_some() || events >= EVENTS_MAX {
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// Looks for the first stall, and measures the costs up to there. Harm is left to the later searches, which find shorter runs.

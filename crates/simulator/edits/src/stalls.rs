@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use raft_core::{Duration, Instant};
+use raft_core::{Duration, EDITED_TIMEOUT_MS_MAX, Instant, Line};
 use sim::check::{Guarantee, Violation};
-use sim::{COMMITS_WITHIN, Scenario};
+use sim::{COMMITS_WITHIN, Scenario, Settings};
 
 use crate::subject::with_raft;
 use crate::verdict::{Finding, Way, is_stall};
@@ -16,6 +16,9 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Returns the stall of a run, if it has one and Raft has none.
 pub(crate) fn stall_in(scenario: &Scenario, way: Way, goes_on: &mut dyn FnMut() -> bool) -> Option<Finding> {
+    if has_cut_timeouts(&scenario.settings) {
+        return None;
+    }
     let (world, outcome) = sim::run_up_to(scenario, Instant::NEVER, |_| goes_on());
     // Nodes that only disagree keep nobody waiting.
     let is_felt = |violation: &Violation| violation.guarantee != Guarantee::Converges || !world.is_idle();
@@ -29,6 +32,16 @@ pub(crate) fn stall_in(scenario: &Scenario, way: Way, goes_on: &mut dyn FnMut() 
         scenario: scenario.clone(),
         violation,
         way,
+    })
+}
+
+/// Reports whether the edited timeouts are random, but so long that the core cuts them all to its limit. The limit then splits the votes,
+/// and the edit is only slow.
+fn has_cut_timeouts(settings: &Settings) -> bool {
+    let [shortest, longest] = [settings.timing.election_min, settings.timing.election_max].map(|it| it.0 / 1_000);
+    settings.edits.of(Line::ElectionTimeout).is_some_and(|edit| {
+        let timeouts = || (shortest..=longest).map(|drawn| edit.decide(&[drawn, shortest, longest]));
+        timeouts().min() >= Some(EDITED_TIMEOUT_MS_MAX) && timeouts().min() < timeouts().max()
     })
 }
 
