@@ -218,7 +218,7 @@ impl<'a> Climb<'a> {
             let part = (first - seeds.start) as f64 / (seeds.end - seeds.start) as f64;
             let steps_if_wanted = |seed: &u64| {
                 let played = plan(*seed).carry_out();
-                is_wanted(&played).then(|| (!played.harms_client(), played.steps(), *seed))
+                is_wanted(&played).then(|| (!played.harms_client(), !played.ends_with_pop(), played.steps(), *seed))
             };
             let wanted = self.on_threads(&batch, (for_report, part), steps_if_wanted)?;
             let mut wanted = Vec::from_iter(wanted.into_iter().flatten());
@@ -257,7 +257,9 @@ impl<'a> Climb<'a> {
             // The wait for a commit takes most of the time of a run that stalls.
             runs.iter_mut().for_each(|run| run.settings.checks_liveness = false);
         }
-        let outcomes = self.on_threads(&runs, (1, part), |run| sim::run(run, |so_far| so_far.events < EVENTS_OF_RUN_MAX))?;
+        let outcomes = self.on_threads(&runs, (1, part), |run| {
+            sim::run(run, |so_far| so_far.events < EVENTS_OF_RUN_MAX)
+        })?;
         for (run, outcome) in runs.into_iter().zip(&outcomes) {
             if let Some(violation) = &outcome.violation {
                 self.keep(run, violation)?;

@@ -42,7 +42,9 @@ pub fn judge(edits: &Edits, mut goes_on: impl FnMut(Effort<'_>) -> bool) -> Opti
 
 fn try_all(climb: &mut Climb<'_>, edits: &Edits) -> Result<(), End> {
     let of_rungs: u64 = FIRST_RUNGS.iter().chain(&LATER_RUNGS).map(|rung| rung.work_max).sum();
-    let share = |work: u64| work as f64 / (of_rungs + WORK_OF_SITUATIONS + WORK_OF_STORMS + WORK_OF_PLANS + WORK_OF_SEEDS) as f64;
+    let share = |work: u64| {
+        work as f64 / (of_rungs + WORK_OF_SITUATIONS + WORK_OF_STORMS + WORK_OF_PLANS + WORK_OF_SEEDS) as f64
+    };
     let try_rungs = |climb: &mut Climb<'_>, rungs: &[Rung]| {
         rungs.iter().try_for_each(|rung| {
             climb.begin(Way::States, share(rung.work_max));
@@ -61,7 +63,9 @@ fn try_all(climb: &mut Climb<'_>, edits: &Edits) -> Result<(), End> {
 
     climb.begin(Way::Situations, 0.0);
     let of_situations = Vec::from_iter(SITUATIONS.iter().flat_map(|situation| situation.runs(edits)));
-    try_seeds(climb, of_situations.len() as u64, |number| of_situations[number as usize].clone())?;
+    try_seeds(climb, of_situations.len() as u64, |number| {
+        of_situations[number as usize].clone()
+    })?;
     climb.begin(Way::Seeds, share(WORK_OF_SEEDS));
     climb.searched.seconds = seeds::SECONDS;
     climb.searched.seeds = try_seeds(climb, SEEDS, |seed| seeds::run_of(seed, edits))?;
@@ -77,7 +81,6 @@ fn try_seeds(climb: &mut Climb<'_>, seeds: u64, run_of: impl Fn(u64) -> Scenario
         tried = batch.end;
         events += climb.try_runs(batch.map(&run_of).collect(), part)?;
     }
-    if std::env::var("VP").is_ok() { eprintln!("{tried} {events}"); } //DBG
     Ok(tried)
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use raft_core::{Duration, EmptyDisk, Instant, NodeId};
 use sim::check::{Guarantee, Violation};
-use sim::{Move, Scenario, run_up_to};
+use sim::{Move, QueueCall, Scenario, run_up_to};
 
 use crate::plays::Play;
 use crate::stage::{CLIENTS, Stage};
@@ -65,6 +65,15 @@ impl Played {
     /// Reports whether a client has got a wrong answer.
     pub(crate) fn harms_client(&self) -> bool {
         (self.harm.as_ref()).is_some_and(|harm| harm.guarantee == Guarantee::Linearizable)
+    }
+
+    /// Reports whether the last call is a pop, which shows a lost item best.
+    pub(crate) fn ends_with_pop(&self) -> bool {
+        let mut calls = self.scenario.moves.iter().filter_map(|(_, next)| match next {
+            Move::Call(.., call) => Some(*call),
+            _ => None,
+        });
+        calls.next_back() == Some(QueueCall::Pop)
     }
 
     /// Returns the number of steps that a person watches. Moves at one instant are one step.

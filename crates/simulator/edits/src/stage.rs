@@ -76,13 +76,7 @@ impl<'a> Stage<'a> {
             Play::Stand(candidate, ref voters) => self.stand(candidate, voters, TIMEOUTS_MAX),
             Play::Rival(candidate, ref voters) => self.stand(candidate, voters, 1),
             Play::Canvass(candidate, ref voters) => self.canvass(candidate, voters),
-            Play::Create(leader) if self.leads(leader) => {
-                let all = Vec::from_iter(self.world.nodes().map(|node| node.view().id));
-                self.round(leader, &all)?;
-                self.serve(0, (leader, &all), QueueCall::Create)?;
-                self.pushes = self.world.is_client_idle(0).then_some(0);
-                Ok(())
-            }
+            Play::Create(leader) if self.leads(leader) => self.create(leader),
             Play::Command(leader) if self.leads(leader) => match self.pushes {
                 None => self.step(leader, Move::Propose(leader, self.world.events())),
                 Some(pushes) if pushes < ITEMS.len() => {
@@ -277,6 +271,21 @@ impl<'a> Stage<'a> {
                 self.deliver_latest(voter, candidate)?;
             }
         }
+        Ok(())
+    }
+
+    /// Creates the queue. All nodes get it even if the leader does not wait for them, so that a run loses an item, and not the whole queue.
+    fn create(&mut self, leader: NodeId) -> Result<(), Violation> {
+        let all = Vec::from_iter(self.world.nodes().map(|node| node.view().id));
+        self.round(leader, &all)?;
+        self.serve(0, (leader, &all), QueueCall::Create)?;
+        for _ in 0..ALL_TRIPS {
+            let end_of = |id: &NodeId| self.node(*id).map(|node| node.view().last_index());
+            if all.iter().all(|id| end_of(id) == end_of(&leader)) || !self.round(leader, &all)? {
+                break;
+            }
+        }
+        self.pushes = self.world.is_client_idle(0).then_some(0);
         Ok(())
     }
 

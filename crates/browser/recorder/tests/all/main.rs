@@ -34,4 +34,5 @@ mod segment_order;
 mod server_run;
 mod teaching;
 mod typed_logs;
+mod verdicts;
 mod why;

@@ -2,7 +2,7 @@
 
 use edits::{first_difference, own_text, parse};
 use node::Node;
-use raft_core::{Edits, Features, Instant, Line, Rule};
+use raft_core::{Edits, Features, Instant, Line, Rule, ValueKind};
 use sim::file::{self, FileError};
 use sim::{FaultKinds, Scenario, ScenarioOptions};
 
@@ -81,8 +81,13 @@ fn a_switch_and_the_edit_that_says_the_same_give_the_same_run() {
 
 #[test]
 fn no_edit_makes_a_node_panic_hang_or_grow() {
-    for seed in 0..sweep::size(120, 6_000) {
-        let (edits, end) = (random::edits(seed), Instant(4_000_000));
+    let of_numbers = Line::ALL.iter().filter(|line| line.result() == ValueKind::Number);
+    let extremes = of_numbers.flat_map(|line| {
+        ["0", "4000000000 * 4000000000 * 4000000000"].map(|body| parse(&format!("{} = {body}", line.name())).unwrap())
+    });
+    let drawn = (0..sweep::size(120, 6_000)).map(|seed| (seed, random::edits(seed)));
+    for (seed, edits) in drawn.chain((0..).zip(extremes)) {
+        let end = Instant(4_000_000);
         let edited = scenario(seed, None).edited(&edits);
         let label = trace::edits::label(&edits).unwrap();
         assert_eq!(
@@ -105,11 +110,15 @@ fn no_edit_makes_a_node_panic_hang_or_grow() {
 }
 
 #[test]
-fn only_an_edited_run_needs_the_new_file_and_it_has_no_extensions() {
+fn a_run_gets_the_oldest_file_that_can_hold_it_and_an_edited_one_has_no_extensions() {
     let (plain, edits) = (scenario(1, None), parse("copies_needed = 1").unwrap());
     let version = |scenario: &Scenario| file::write(scenario).unwrap()[file::MAGIC.len()];
     let mut edited = plain.clone().edited(&edits);
     assert_eq!((version(&plain), version(&edited)), (7, 12));
+    let mut with_ending = plain.clone();
+    (with_ending.settings.runs_to_harm, with_ending.settings.timeouts_spared) = (true, 26);
+    assert_eq!(version(&with_ending), 13);
+    assert_eq!(file::read(&file::write(&with_ending).unwrap()), Ok(with_ending));
     edited.settings.features = Features::default();
     assert!(matches!(
         file::read(&file::write(&edited).unwrap()),

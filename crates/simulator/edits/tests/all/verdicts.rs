@@ -3,7 +3,7 @@
 use edits::{Finding, Stall, Verdict, Way, first_difference, judge, own_text, parse};
 use raft_core::{Edits, Line};
 use sim::check::Guarantee;
-use sim::file;
+use sim::{Move, QueueCall, file};
 
 use crate::random;
 
@@ -58,7 +58,7 @@ fn assert_unsafe(text: &str) {
     );
 }
 
-const STALLS: [(&str, &str); 4] = [
+const STALLS: [(&str, &str); 5] = [
     (
         "is_up_to_date = their_term > our_term || their_term == our_term && their_index > our_index",
         "even without a fault",
@@ -68,6 +68,10 @@ const STALLS: [(&str, &str); 4] = [
     (
         "copies_needed = (voters / 2).max(1); votes_needed = voters + 1 - (voters / 2).max(1)",
         "when one node is down",
+    ),
+    (
+        "is_up_to_date = their_term >= our_term && their_index >= our_index",
+        "after some faults",
     ),
 ];
 
@@ -79,6 +83,23 @@ fn a_small_search_finds_the_harm_of_the_usual_mistakes() {
         "match_index = our_index",
     ] {
         assert_unsafe(text);
+    }
+}
+
+#[test]
+fn a_confirmed_push_is_lost_after_the_crash_of_its_leader() {
+    for text in ["copies_needed = 1", "is_up_to_date = their_term >= our_term"] {
+        let Verdict::Unsafe(found) = verdict(&parse(text).unwrap()) else {
+            panic!("{text}")
+        };
+        let told = found.scenario.moves.iter().filter_map(|(_, next)| match next {
+            Move::Call(_, _, QueueCall::Push(10..=99)) => Some("push"),
+            Move::Call(_, _, QueueCall::Pop) => Some("pop"),
+            Move::Crash(_) => Some("crash"),
+            _ => None,
+        });
+        assert_eq!(Vec::from_iter(told), ["push", "crash", "pop"], "{text}");
+        assert_eq!(found.violation.guarantee, Guarantee::Linearizable, "{text}");
     }
 }
 
@@ -108,6 +129,20 @@ fn a_stall_is_known_early_with_its_condition() {
             stall.condition
         );
         check_replay(&stall.finding, &edits);
+        let mut run = stall.finding.scenario;
+        let calls_max = if stall.condition == "after some faults" { 30 } else { 2 };
+        assert!(
+            run.operations.len() <= calls_max && run.settings.commits_within() <= 16,
+            "{text}"
+        );
+        // The short wait hides no commit.
+        run.settings.timeouts_spared = 0;
+        let violation = sim::run(&run, |_| true).violation;
+        assert_eq!(
+            violation.map(|it| it.guarantee),
+            Some(Guarantee::CommitsInTime),
+            "{text}"
+        );
     }
 }
 
@@ -143,6 +178,7 @@ fn a_stall_is_no_harm_and_slow_is_no_stall() {
         "retry_index = refused",
         "entries_to_send = 1",
         "election_timeout = drawn * 40",
+        "election_timeout = drawn * 1000",
     ] {
         let Verdict::NothingFound(searched) = verdict(&parse(text).unwrap()) else {
             panic!("{text}")
@@ -174,7 +210,7 @@ fn each_run_that_is_reported_for_a_random_edit_replays() {
         // The quick searches, the situations, and the first plays.
         let verdict = judge(&edits, |effort| {
             stall = stall.take().or_else(|| effort.stall.cloned());
-            effort.done < 0.08
+            effort.done < 0.09
         });
         let found = verdict.as_ref().and_then(Verdict::finding).into_iter();
         found
