@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ChangeOfRaft, ChangeVerdict, FutureQuestion, VerdictProgress};
+use crate::{ChangeOfRaft, ChangeVerdict, FoundFuture, FutureQuestion, VerdictProgress};
 
 /// The work of one Worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,8 +63,8 @@ pub enum Possibility {
         /// The number of states.
         states: u32,
     },
-    /// These steps lead to it, if timers may end at any time and any message may be lost.
-    Possible(Vec<String>),
-    /// No search of all states was complete, for this reason.
+    /// It holds in this future, in which timers end and messages arrive by hand. The future can exceed the limits of the question.
+    Possible(FoundFuture),
+    /// No search of all states was complete, or its steps cannot be played, for this reason.
     Undecided(String),
 }

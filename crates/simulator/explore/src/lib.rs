@@ -47,6 +47,6 @@ pub use guarantees::Violation;
 pub use harm::{HarmSearch, find_harm};
 pub use host::OldDisk;
 pub use milestones::Milestone;
-pub use path::{Sketch, Walk, walk};
+pub use path::{Cause, PathStep, Sketch, Walk, walk};
 pub use search::{Counterexample, End, Progress, Reach, Report, reach, search};
 pub use start::{Cluster, Mistakes, Start};

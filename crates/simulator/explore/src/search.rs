@@ -13,7 +13,7 @@ use crate::bounds::Bounds;
 use crate::goal::Goal;
 use crate::guarantees::Violation;
 use crate::milestones::Milestone;
-use crate::path::Path;
+use crate::path::{Path, PathStep};
 use crate::space::Space;
 use crate::start::Start;
 use crate::visited::{Candidates, Full, Visited};
@@ -96,8 +96,8 @@ pub enum Reach {
     Never,
     /// This is a shortest one.
     By {
-        /// A sentence for each step.
-        steps: Vec<String>,
+        /// Its steps.
+        steps: Vec<PathStep>,
         /// The same run for the simulator; `None` after [`Start::of_world`].
         scenario: Option<Box<Scenario>>,
     },
@@ -169,7 +169,7 @@ pub fn reach(
         _ => Space::new(start, bounds, goal),
     };
     let by = |path: Path| Reach::By {
-        steps: path.sentences(),
+        steps: path.steps(),
         scenario: start.has_run.then(|| Box::new(path.scenario(start))),
     };
     let mut search = Search::new(space, bytes_max, &mut goes_on);

@@ -4,8 +4,11 @@
 //! 2. A [`Search`] in another Worker continues from it many times, with faults that an [`Adversary`] draws.
 //! 3. If the goal holds, the search repeats that future with the checkers, and removes what the goal does not need.
 //! 4. The recorder builds an ordinary branch from the [`Recipe`]: a seed and some actions.
+//!
+//! The steps that a search of all states has found become such a future, too: see [`by_hand`].
 
 mod adversary;
+mod by_hand;
 mod change;
 mod start;
 mod story;
@@ -13,10 +16,11 @@ mod trial;
 #[cfg(target_arch = "wasm32")]
 pub(crate) mod worker;
 
+use explore::PathStep;
 use lessons::TimedActions;
 use node::codec;
-use page_protocol::{FUTURES_MAX, FoundFuture, FutureJob, FutureOutcome, FutureQuestion, FutureReport};
-use raft_core::{Duration, Instant, LogIndex};
+use page_protocol::{FUTURES_MAX, FoundFuture, FutureJob, FutureLine, FutureOutcome, FutureQuestion, FutureReport};
+use raft_core::{Duration, Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 use sim::World;
 
@@ -43,12 +47,43 @@ pub(crate) struct Recipe {
     pub(crate) goal: (Instant, u64),
 }
 
-/// Returns the world at the instant from which the futures of a question continue, and the last committed index by then.
-pub(crate) fn first_world(state: &[u8], question: &FutureQuestion) -> Result<(World<'static>, LogIndex), String> {
-    let start = codec::decode(state).map_err(|why| why.to_string())?;
-    let ground = Ground::new(start, Goal::parse(&question.goal)?, Duration(0))?;
-    let committed = ground.start.commit.map_or(LogIndex::ZERO, |commit| commit.index);
-    Ok((Trial::quick(&ground, 0).world, committed))
+/// The instant from which a search of all states begins, and from which its steps are played.
+pub(crate) struct Outset(Ground);
+
+impl Outset {
+    /// Reads the state in a [`page_protocol::FutureStart`].
+    pub(crate) fn new(state: &[u8], question: &FutureQuestion) -> Result<Outset, String> {
+        let mut start: Start = codec::decode(state).map_err(|why| why.to_string())?;
+        // The search has nobody who repeats a request about the members or the leader, and no action cancels one.
+        if let Some(work) = &mut start.fork.from.in_progress {
+            work.requests.clear();
+        }
+        Ground::new(start, Goal::parse(&question.goal)?, by_hand::LASTS_MAX).map(Outset)
+    }
+
+    /// Returns the world at this instant.
+    pub(crate) fn world(&self) -> World<'static> {
+        Trial::quick(&self.0, 0).world
+    }
+
+    /// Returns the world from which [`Outset::play`] takes its first step. The requests that were on their way have arrived in it.
+    pub(crate) fn world_at_rest(&self, left_down: &[NodeId]) -> World<'static> {
+        let mut trial = Trial::exact(&self.0, 0);
+        by_hand::bring_to_rest(&mut trial, left_down);
+        trial.world
+    }
+
+    /// Returns the last committed index by this instant.
+    pub(crate) fn committed(&self) -> LogIndex {
+        self.0.start.commit.map_or(LogIndex::ZERO, |commit| commit.index)
+    }
+
+    /// Returns the future that takes these steps, if it reaches the goal. Nodes that are down start again, except those in `left_down`.
+    pub(crate) fn play(&self, steps: &[PathStep], left_down: &[NodeId]) -> Option<FoundFuture> {
+        let mut trial = Trial::exact(&self.0, 0);
+        let lines = by_hand::play(&mut trial, steps, left_down)?;
+        Some(describe(0, trial, lines))
+    }
 }
 
 /// One Worker's share of a search. Call [`Search::try_next`] until it reports an outcome.
@@ -122,8 +157,8 @@ impl Search {
             return None;
         }
         let reduced = self.reduce(seed, self.repeat(seed, &trial.done)?);
-        let changes = reduced.done.len();
-        Some((self.describe(seed, reduced), changes))
+        let (changes, lines) = (reduced.done.len(), story::lines(&reduced));
+        Some((describe(seed, reduced, lines), changes))
     }
 
     /// Runs a plan with the checkers. Returns the run if it reaches the goal.
@@ -159,22 +194,23 @@ impl Search {
             }
         }
     }
+}
 
-    fn describe(&self, seed: u64, trial: Trial) -> FoundFuture {
-        let at = trial.now();
-        FoundFuture {
-            at,
-            faults: trial.done.iter().filter(|it| it.change.is_fault()).count() as u8,
-            comes_by_itself: trial.done.is_empty(),
-            lines: story::lines(&trial),
-            violation: story::violation(&trial),
-            picture: story::picture(&trial),
-            branch: codec::encode(&Recipe {
-                fork: self.ground.start.fork.clone(),
-                seed,
-                goal: (at, trial.hash()),
-                actions: trial.actions,
-            }),
-        }
+/// Describes an exact trial that has reached its goal.
+fn describe(seed: u64, trial: Trial, lines: Vec<FutureLine>) -> FoundFuture {
+    let at = trial.now();
+    FoundFuture {
+        at,
+        faults: trial.done.iter().filter(|it| it.change.is_fault()).count() as u8,
+        comes_by_itself: trial.done.is_empty(),
+        lines,
+        violation: story::violation(&trial),
+        picture: story::picture(&trial),
+        branch: codec::encode(&Recipe {
+            fork: trial.ground.start.fork.clone(),
+            seed,
+            goal: (at, trial.hash()),
+            actions: trial.actions,
+        }),
     }
 }

@@ -91,7 +91,7 @@ fn find(page: &mut Page, goal: &str, kinds: &[FutureFault]) -> FoundFuture {
     }
 }
 
-fn open(page: &mut Page, found: &FoundFuture) -> Shown {
+pub(crate) fn open(page: &mut Page, found: &FoundFuture) -> Shown {
     let said = page.wants(Request::OpenFuture(found.branch.clone()));
     assert_eq!(notices(&said), [""; 0]);
     let shown = shown(&said).unwrap();
@@ -99,11 +99,11 @@ fn open(page: &mut Page, found: &FoundFuture) -> Shown {
     shown
 }
 
-fn holds(page: &mut Page, goal: &str) -> bool {
+pub(crate) fn holds(page: &mut Page, goal: &str) -> bool {
     search(page, goal, &[], FUTURES_MAX).0 == FutureOutcome::TrueAlready
 }
 
-fn is_violated(page: &Page) -> bool {
+pub(crate) fn is_violated(page: &Page) -> bool {
     (page.recording.panel().iter())
         .any(|part| matches!(part, FromRecorder::Verdict(verdict) if verdict.violation.is_some()))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use node::epoch_record::EpochRecord;
 use page_protocol::{
-    Bookmark, ConfirmableAction, ExportKind, LIVE, LearnRequest, Request, RunId, RunSummary, ToRecorder,
+    Bookmark, ConfirmableAction, ExportKind, LIVE, LearnRequest, Possibility, Request, RunId, RunSummary, ToRecorder,
 };
 use raft_core::NodeId;
 use recorder::FileCommand;
@@ -12,6 +12,8 @@ use test_kit::page::{Page, notices, seeded_run};
 use test_kit::part;
 use trace::UserAction;
 
+use crate::exhaustive::decide;
+use crate::fault_search::open;
 use crate::rollback::{HOME, goes_back};
 
 /// A browser's two files of the saved visit, and the page that has them open.
@@ -464,4 +466,17 @@ fn failed_writes_leave_the_last_good_file_alone() {
     }
     browser.load();
     assert_eq!(browser.texts(), saved);
+}
+
+#[test]
+fn a_branch_from_the_search_of_all_states_survives_a_reload() {
+    let mut browser = Browser::new();
+    let Possibility::Possible(found) = decide(&mut browser.page, "at least two nodes lead", &[], 200_000) else {
+        panic!("a cut-off leader does not know of its successor");
+    };
+    let branch = open(&mut browser.page, &found);
+    browser.reload();
+    assert_eq!(browser.notices, [""; 0]);
+    let restored = browser.runs().into_iter().find(|run| run.name == branch.name).unwrap();
+    assert_eq!(browser.page.look_in(restored.id.0, found.at.0).hash, branch.hash);
 }

@@ -9,7 +9,7 @@ use raft_core::NodeId;
 
 use crate::state::rules::exhaustive::grouped;
 
-/// The search of all states begins after so many random futures. Most goals that can be reached are found by then, with a branch.
+/// The search of all states begins after so many random futures. Most goals that can be reached are found by then.
 const FUTURES_BEFORE_ALL_STATES: u32 = 1_000;
 
 /// The goals on offer: each condition, and its name in the list.
@@ -131,10 +131,10 @@ impl Inquiry {
         matches!(self.possibility(), Some(Possibility::Impossible { .. }))
     }
 
-    /// Returns the future that it has found.
+    /// Returns the future that one of the two searches has found.
     pub fn found(&self) -> Option<&FoundFuture> {
-        match &self.outcome {
-            Some(FutureOutcome::Found(found)) => Some(found),
+        match (&self.outcome, self.possibility()) {
+            (Some(FutureOutcome::Found(found)), _) | (_, Some(Possibility::Possible(found))) => Some(found),
             _ => None,
         }
     }
@@ -166,15 +166,9 @@ impl Inquiry {
                 "Left out: runs beyond these bounds, messages and writes that are under way at this instant, clients with their reads and retries, and damaged disks. The random futures go beyond the bounds, but prove nothing."
             }
             None | Some(FutureOutcome::Cancelled) => "",
-            Some(FutureOutcome::Found(found)) => found
-                .violation
-                .as_deref()
-                .unwrap_or("No guarantee is violated on the way."),
-            Some(FutureOutcome::NotFound) => match self.possibility() {
-                Some(Possibility::Possible(_)) => {
-                    "These steps may need more faults or more time than you have allowed, or rare timing. So there is no branch to open."
-                }
-                _ => {
+            Some(FutureOutcome::Found(_) | FutureOutcome::NotFound) => match self.found() {
+                Some(found) => (found.violation.as_deref()).unwrap_or("No guarantee is violated on the way."),
+                None => {
                     "This is no proof: the search tries only some of all futures. Allow more faults or more time, or switch a rule of Raft off."
                 }
             },
@@ -255,11 +249,20 @@ mod tests {
             wipes: 0,
             changes: 0,
         };
+        let future = FoundFuture {
+            at: Instant(0),
+            faults: 0,
+            comes_by_itself: false,
+            lines: Vec::new(),
+            violation: None,
+            picture: Vec::new(),
+            branch: Vec::new(),
+        };
         let impossible = "Impossible within these bounds";
         for (possibility, early, last) in [
             (Possibility::Impossible { bounds, states: 1 }, impossible, impossible),
             (
-                Possibility::Possible(Vec::new()),
+                Possibility::Possible(future),
                 "Searching…",
                 "Possible, but none in 20,000",
             ),
@@ -277,6 +280,7 @@ mod tests {
             assert_eq!((first.headline().as_str(), &first.outcome), (early, &None));
             first.add(report(20_000, end.clone()), 2);
             assert_eq!(first.headline(), last);
+            assert_eq!(first.found().is_some(), last.starts_with("Possible"));
 
             second.add(report(20_000, end), 1);
             assert_eq!(second.headline(), "Searching…");

@@ -16,11 +16,11 @@ pub(super) fn possibility(possibility: &Possibility) -> AnyView {
             ),
             Some(bound_list(bounds)),
         ),
-        Possibility::Possible(steps) => (
+        Possibility::Possible(_) => (
             "",
-            "The search of all states reaches the goal. It lets any timer end and any message arrive or get lost:"
+            "The search of all states reaches the goal. These steps may need more faults than you have allowed, or rare timing. So the branch sets the timers by hand, and loses all other messages:"
                 .to_owned(),
-            Some(step_list(steps)),
+            None,
         ),
         Possibility::Undecided(why) => ("future-undecided", why.clone(), None),
     };
@@ -30,9 +30,4 @@ pub(super) fn possibility(possibility: &Possibility) -> AnyView {
 fn bound_list(bounds: &SearchBounds) -> AnyView {
     let rows = named_bounds(bounds).map(|(name, most)| view! { <dt>{name}</dt><dd>{most.to_string()}</dd> });
     view! { <dl class="search-bounds">{rows.collect_view()}</dl> }.into_any()
-}
-
-fn step_list(steps: &[String]) -> AnyView {
-    let items = steps.iter().map(|step| view! { <li>{step.clone()}</li> });
-    view! { <ol class="search-steps">{items.collect_view()}</ol> }.into_any()
 }

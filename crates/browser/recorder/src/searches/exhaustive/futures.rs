@@ -5,7 +5,7 @@ use page_protocol::{FutureFault, FutureQuestion, Possibility};
 use raft_core::{LogIndex, NodeId};
 
 use super::limits::{BYTES_MAX, named};
-use crate::searches::fault_search::first_world;
+use crate::searches::fault_search::Outset;
 
 /// The most states that the searches for one question visit together.
 pub const STATES_MAX: u32 = 3_000_000;
@@ -33,7 +33,8 @@ fn decide(
 ) -> Result<Possibility, String> {
     const TOO_MANY: &str = "There are too many states to search all of them. That may succeed with 1 fault, without crashes, or without extensions.";
     let goal = goal_of(&question.goal).ok_or("The search of all states cannot judge this goal.")?;
-    let (world, committed) = first_world(state, question)?;
+    let outset = Outset::new(state, question)?;
+    let (world, committed) = (outset.world(), outset.committed());
     let nodes = world.settings().nodes;
     if nodes > NODES_MAX {
         return Err("A search of all states needs a cluster of at most three nodes.".to_owned());
@@ -51,7 +52,7 @@ fn decide(
     let may_crash = question.kinds.contains(&FutureFault::Crash);
     let stays_down = |id: &NodeId| !may_crash && world.nodes().all(|node| node.view().id != *id);
     let left_down: Vec<NodeId> = (1..=nodes).map(NodeId).filter(stays_down).collect();
-    let start = Start::of_world(world, &left_down).ok_or(
+    let start = Start::of_world(outset.world_at_rest(&left_down), &left_down).ok_or(
         "The search of all states cannot start here: a node is paused, or lacks a rule for reads, clients or files.",
     )?;
 
@@ -74,7 +75,11 @@ fn decide(
         let (bounds, states) = (named(&start, &bounds), progress.states as u32);
         match end {
             Reach::Never => widest = Some(Possibility::Impossible { bounds, states }),
-            Reach::By { steps, .. } => return Ok(Possibility::Possible(steps)),
+            Reach::By { steps, .. } => {
+                let future = outset.play(&steps, &left_down);
+                let why = "The search of all states has found steps to the goal, but a branch cannot repeat them.";
+                return Ok(Possibility::Possible(future.ok_or(why)?));
+            }
             Reach::Unknown => break,
         }
         visited += states;

@@ -21,22 +21,26 @@ pub(super) fn lines(trial: &Trial) -> Vec<FutureLine> {
     let mut told: Vec<_> = trial.events.iter().filter_map(|event| narrator.tell(event)).collect();
     told.sort_by_key(|(rank, line)| (line.at == trial.now(), *rank, line.at));
     let events = told.split_off(told.len().saturating_sub(EVENT_LINES_MAX));
-    let changes = trial.done.iter().map(|it| FutureLine {
-        at: it.at,
-        term: None,
-        text: describe(&it.change),
-    });
-    let mut lines: Vec<_> = events.into_iter().map(|(_, line)| line).chain(changes).collect();
+    let mut lines: Vec<_> = events.into_iter().map(|(_, line)| line).chain(changes(trial)).collect();
     lines.sort_by_key(|line| line.at);
     lines
 }
 
-/// Draws an exact trial from its first change to its goal. A margin on both sides makes the first and the last roles visible.
+/// Returns a line for each change of a trial.
+pub(super) fn changes(trial: &Trial) -> impl Iterator<Item = FutureLine> {
+    trial.done.iter().map(|it| FutureLine {
+        at: it.at,
+        term: None,
+        text: describe(&it.change),
+    })
+}
+
+/// Draws an exact trial from its first action to its goal. A margin on both sides makes the first and the last roles visible.
 pub(super) fn picture(trial: &Trial) -> Vec<Stroke> {
     let start = &trial.ground.start;
     let mut event_index = EventIndex::new(start.members.clone());
     trial.events.iter().for_each(|event| event_index.add_event(event));
-    let first = trial.done.first().map_or(start.fork.from.at, |planned| planned.at);
+    let first = trial.actions.first().map_or(start.fork.from.at, |(at, _)| *at);
     let margin = Duration(trial.now().since(first).0 / 12 + 1);
     let from = Instant(first.0.saturating_sub(margin.0)).max(start.fork.from.at);
     timeline::thumbnail(&event_index, from, trial.now() + margin)

@@ -170,12 +170,21 @@ impl<'a> Trial<'a> {
         if self.is_over() || actions.is_empty() || !is_possible {
             return;
         }
+        self.done.push(Planned { at, group, change });
+        self.carry_out(actions);
+    }
+
+    /// Carries out actions now, unless the trial is over. They belong to no [`Change`].
+    pub(super) fn carry_out(&mut self, actions: impl IntoIterator<Item = UserAction>) {
+        if self.is_over() {
+            return;
+        }
+        let at = self.now();
         for action in actions {
             self.act(&action);
             self.actions.push((at, action));
             self.finish_instant();
         }
-        self.done.push(Planned { at, group, change });
         self.collect_segments();
         self.look();
     }
