@@ -80,6 +80,8 @@ pub(super) fn run_of(scenario: &Scenario, lasts: Duration, seed: u64) -> sim::Sc
             histories: sim::Histories::One,
             founders_stand: false,
             checks_liveness: false,
+            runs_to_harm: false,
+            timeouts_spared: 0,
             revision: raft_core::Revision::default(),
             edits: Default::default(),
             seed,
