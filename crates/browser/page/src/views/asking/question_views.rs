@@ -15,9 +15,7 @@ pub(crate) struct QuestionViews {
     pub(crate) copy_link: fn(),
     /// Plays the shown run, which is edited or has lacked a rule, beside the same moves with Raft's own lines and all rules.
     pub(crate) compare_with_rule: fn(),
-    /// Plays the moves of the won dare beside the same moves with its rule.
-    pub(crate) compare_dare: fn(),
-    /// Copies the link to that comparison.
+    /// Copies the link to that comparison for the won dare.
     pub(crate) copy_dare_link: fn(),
     /// What stands above the story of a run with a changed rule, and what stands below it.
     pub(crate) run_verdict: fn() -> AnyView,

@@ -35,7 +35,6 @@ pub(crate) fn mount() {
         open_picture: picture::open,
         copy_link: episode_link::open,
         compare_with_rule: without_rule::compare_with_rule,
-        compare_dare: without_rule::compare_dare,
         copy_dare_link: without_rule::copy_dare_link,
         run_verdict: || view! { <RunVerdict /> }.into_any(),
         run_actions: || view! { <RunActions /> }.into_any(),

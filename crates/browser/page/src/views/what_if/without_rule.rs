@@ -56,7 +56,7 @@ async fn play_with_rule() -> Result<(), String> {
 }
 
 /// Plays the moves of the shown dare beside the same moves with its rule.
-pub(crate) fn compare_dare() {
+fn compare_dare() {
     browser::spawn(async {
         if let Some((passage, change)) = moves_of_dare().await {
             side_by_side::open(passage, change).await;

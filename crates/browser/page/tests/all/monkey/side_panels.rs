@@ -6,7 +6,7 @@ use page::model::editor::EditorCommand;
 use page::model::given_logs::LogsCommand;
 use page::model::player::PlayerCommand;
 use page::model::searches::{Row, RulesCommand, SearchCommand};
-use page::model::{Command, Input, LaterInput, Reply};
+use page::model::{Command, Input, LaterInput};
 use page::state::given_logs::LogEdit;
 use page::state::inside::selection::SideTab;
 use page::state::rules::trial::Search;
