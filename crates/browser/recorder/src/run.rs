@@ -15,10 +15,10 @@ mod journal;
 mod linked;
 mod network;
 mod packed_log;
+mod scenario;
 pub(crate) mod scenario_cuts;
 pub(crate) mod verdict;
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -28,8 +28,8 @@ use sim::checked_run::CheckedRun;
 use sim::{Scenario, World};
 use story::journal::{ActionId, Journal};
 use timeline::EventIndex;
-use trace::tape::{InFlightFrame, NodeSegment, TAPE_BYTES_MAX, TapeSegment};
-use trace::{CallNumber, ClientEvent, Faults, InProgress, RunEvent, RunEventKind, SimulatedFault, UserAction};
+use trace::tape::{InFlightFrame, NodeSegment, TapeSegment};
+use trace::{CallNumber, ClientEvent, Faults, InProgress, RunEvent, SimulatedFault, UserAction};
 
 pub(crate) use self::continuation::Continuation;
 pub(crate) use self::events::events_since;
@@ -37,21 +37,14 @@ use self::external_event::{ExternalEvent, lasting};
 pub(crate) use self::in_progress::MadeRequest;
 pub(crate) use self::journal::Mark;
 pub(crate) use self::linked::{FirstLinked, Linked};
-use crate::task::Yielder;
 use findings::{Decision, Failures};
 use packed_log::PackedLog;
 use scenario_cuts::ScenarioCuts;
-use verdict::verdict_of;
 
 /// The name of the live run.
 pub(crate) const LIVE_NAME: &str = "Live";
 /// The start of the key of a fault that stands for a gap in the recording.
 pub(crate) const GAP: &str = "gap ";
-/// The maximum number of events of a scenario that are run: an hour of most scenarios.
-const EVENTS_MAX: u64 = 6_000_000;
-/// The memory limit of a scenario, in bytes, and the part of it for the timeline. It is low because the simulated world takes memory, too.
-const SCENARIO_BYTES_MAX: usize = TAPE_BYTES_MAX / 4;
-const SCENARIO_RECORD_BYTES_MAX: usize = SCENARIO_BYTES_MAX / 4;
 /// The maximum number of events that one extension of a branch runs. More would take longer than a person waits.
 pub(crate) const EVENTS_AT_ONCE_MAX: u64 = 400_000;
 /// The memory limit of a branch, in bytes.
@@ -234,65 +227,6 @@ impl Run {
             });
             self.collect_evidence(&mut decisions);
         }
-    }
-
-    /// Runs a scenario, with the verdict of its simulated world.
-    pub(crate) async fn of_scenario(
-        members: &[NodeId],
-        id: RunId,
-        name: String,
-        scenario: Scenario,
-        yielder: &Yielder,
-    ) -> Run {
-        // The time after the last fault can be as long as the scenario, but is mostly short, so the progress leaves it out.
-        let whole = scenario.settings.duration.0.max(1) as f64;
-        let mut event_index = EventIndex::new(members.to_vec());
-        event_index.limit(SCENARIO_RECORD_BYTES_MAX);
-        let mut run = Run::new(members, id, name, SCENARIO_BYTES_MAX);
-        run.judged_elsewhere = Some(Verdict::default());
-        run.checked_run.disable_checks();
-        let of_clients = RefCell::new(Vec::new());
-        let mut cuts = ScenarioCuts::new(&scenario);
-        let outcome = sim::run_recorded_async(
-            &scenario,
-            EVENTS_MAX,
-            |event| {
-                event_index.add_event(&event);
-                cuts.note(&scenario, &event);
-                if let RunEventKind::Invoked { .. } | RunEventKind::Returned { .. } | RunEventKind::GaveUp { .. } =
-                    event.what
-                {
-                    of_clients.borrow_mut().push(event);
-                }
-            },
-            async |segments, sent, progress| {
-                for (at, what) in ExternalEvent::merged(of_clients.take(), sent) {
-                    run.scenario_calls.push(at, what);
-                }
-                run.record_all(segments);
-                while run.work(1 << 16) {}
-                let events = progress.events as f64 / EVENTS_MAX as f64;
-                yielder
-                    .pause((progress.now.0 as f64 / whole).max(events).min(0.99))
-                    .await;
-            },
-        )
-        .await;
-        run.failed_elsewhere = Failures {
-            violation: outcome.violation.clone(),
-            wrong_step: outcome.wrong_step.clone(),
-            worse_vote: outcome.worse_vote.clone(),
-        };
-        let tape = &run.checked_run.tape;
-        let nodes = tape.members().filter_map(|id| tape.node(id));
-        run.judged_elsewhere = Some(Verdict {
-            committed: nodes.map(|node| node.view().commit_index.0).max().unwrap_or_default(),
-            ..verdict_of(outcome)
-        });
-        (run.scenario, run.scenario_cuts) = (Some(scenario), Some(cuts));
-        // The world knows the fate of each message. A replay of the tape does not, because the nodes' own links are perfect here.
-        run.event_index = event_index;
-        run
     }
 
     /// Creates a branch that continues from an instant of `parent`. `frames` are the messages in flight at that instant. The recorder can learn

@@ -10,12 +10,14 @@
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types, clippy::disallowed_macros)]
 
+pub mod abridged;
 pub mod behind;
 pub mod cards;
 pub mod client_talks;
 pub mod cluster;
 pub mod diagnosis;
 pub mod edited;
+pub mod edited_episodes;
 mod episodes;
 pub mod flights;
 pub mod harm;

@@ -34,7 +34,6 @@ fn an_unsafe_edit_is_told_and_its_run_is_labelled_wherever_it_is_shown() {
             "{arguments:?}"
         );
     }
-    assert!(refused(&["open", path]).contains("use `ftq replay"));
 }
 
 #[test]

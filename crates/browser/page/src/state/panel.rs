@@ -173,7 +173,15 @@ pub fn is_own_name(name: &str) -> bool {
     ]
     .contains(&stem)
         && !name.starts_with("Live, ")
-        && !super::rules::trial::is_name_of_run(stem)
+        && !is_name_of_found_run(stem)
+}
+
+/// Reports whether the page gives such names to the runs of a verdict, or has done so in an earlier release.
+fn is_name_of_found_run(name: &str) -> bool {
+    matches!(
+        name.split_once('“').map(|(kind, _)| kind),
+        Some("Unsafe: " | "Stuck: " | "Wrong step: " | "Shortest run without " | "Reduced run without ")
+    )
 }
 
 #[cfg(test)]

@@ -42,6 +42,8 @@ const CASES: [&str; 7] = [
 ];
 /// The most sentences in the story of a stall.
 const STALL_SENTENCES_MAX: usize = 30;
+/// The same for harm.
+const HARM_SENTENCES_MAX: usize = 25;
 
 /// For each case, the run with its harm, or with the first stall that the search finds.
 static FOUND: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
@@ -169,7 +171,9 @@ fn the_runs_that_the_search_finds_are_told_truly_up_to_their_harm_or_stall() {
         assert!(first_difference(&told).is_some(), "{edit}");
         let is_harm = matches!(VerdictClaim::of(&tab.panel.verdict), VerdictClaim::Harm(..));
         assert_eq!(is_harm, number < 3, "{edit}");
-        if !is_harm {
+        if is_harm {
+            assert!(sentences(&told).count() <= HARM_SENTENCES_MAX, "{}", text(&told));
+        } else {
             let last = &sentences(&told).last().unwrap().claim;
             assert!(matches!(last, Claim::Violated { guarantee, .. } if *guarantee == Guarantee::CommitsInTime));
             assert!(sentences(&told).count() <= STALL_SENTENCES_MAX, "{edit}");
@@ -225,12 +229,16 @@ fn branches_keep_the_edits_and_are_told_truly() {
         assert_eq!(first_difference(&story(&mut reader)), first_difference(&told));
         let (passage, pair) = compare(&mut tab);
         let other = pair.ending.other;
-        if !other.is_judged { tab.ask(&Ask::Continue(passage, Change::AllRules)); println!("DEBUG {:?}", tab.panel.verdict); }
-        assert_eq!(
-            (other.is_judged, other.violation, other.harm),
-            (true, None, None),
-            "seed {seed}"
-        );
+        assert_eq!((other.violation, other.harm), (None, None), "seed {seed}");
+        if !other.is_judged {
+            // Like any branch, it can begin after the entries of a snapshot are gone. The page then says so.
+            tab.ask(&Ask::Continue(passage, Change::AllRules));
+            let why = tab.panel.verdict.unjudged.clone().unwrap_or_default();
+            assert!(
+                why.starts_with("a member started with a snapshot"),
+                "seed {seed}: {why}"
+            );
+        }
     }
     findings.conclude(&[]);
 }

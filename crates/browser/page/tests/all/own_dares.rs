@@ -90,11 +90,7 @@ fn a_dare_with_an_edit_is_labelled_and_its_link_brings_the_win_back() {
 #[test]
 fn the_same_moves_with_raft_neither_harm_nor_stall_also_in_a_link() {
     let of_edits = WINS.map(|(edit, is_stuck, moves)| (edited(edit), is_stuck, moves));
-    let of_rule = (
-        ChangeOfRaft::Without(Rule::VoteOnce),
-        false,
-        "cut 2, cut 3, repair 1, fire 2 3",
-    );
+    let of_rule = (ChangeOfRaft::Without(Rule::CompareLogsBeforeVoting), false, WINS[1].2);
     for (change, is_stuck, moves) in of_edits.into_iter().chain([of_rule]) {
         let mut own = open(change, 3, is_stuck);
         play(&mut own, &Vec::from_iter(moves.split(", ")));

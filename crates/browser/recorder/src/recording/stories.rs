@@ -343,6 +343,9 @@ impl Recording {
                 .teller
                 .finish(until, violation_of(run).filter(|_| subject.is_violated)),
         };
+        if run.has_calls_in_moves() {
+            story::abridged::abridge(&mut episodes);
+        }
         // A finding in the episode of a question could answer it.
         let asked = (subject.limit.filter(|limit| limit.is_asked)).and_then(|_| Some(episodes.last()?.began));
         let first = (subject.shared_until).unwrap_or(run.linked.as_ref().map_or(Instant(0), |linked| linked.from));
@@ -355,7 +358,7 @@ impl Recording {
         if run.is_edited() {
             let mut statements = run.edit_statements();
             statements.retain(|(at, _)| (first..=until).contains(at) && asked.is_none_or(|began| *at < began));
-            story::edited::tell(&mut episodes, statements);
+            story::edited_episodes::tell(&mut episodes, statements);
         }
         story::keep_last_episodes(&mut episodes, EPISODES_MAX);
         let leaves_link = run.linked.as_ref().map_or_else(

@@ -4,6 +4,7 @@ use ftqueue::{Answer, Sequence, SessionId};
 use raft_core::Duration;
 use sim::ScenarioOptions;
 
+use super::verdict::verdict_of;
 use super::*;
 
 /// If the disks are too slow for the nodes to agree at the end, only that is not checked. Everything else is.

@@ -233,7 +233,10 @@ impl<'a> WhatIfs<'a> {
             .first_violation()
             .map(|it| it.at)
             .filter(|at| *at > branch.left());
-        let (episodes, _) = self.narrate(branch, branch.end()).finish(branch.end(), None);
+        let (mut episodes, _) = self.narrate(branch, branch.end()).finish(branch.end(), None);
+        if branch.has_calls_in_moves() {
+            story::abridged::abridge(&mut episodes);
+        }
         let ended = episodes
             .iter()
             .filter_map(|episode| episode.ended)

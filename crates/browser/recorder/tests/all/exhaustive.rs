@@ -190,15 +190,10 @@ fn every_path_that_is_found_opens_as_a_branch_that_reaches_the_goal() {
         let context = format!("seed {seed}: {goal}, without {off:?}, {kinds:?}");
         let found = match decide(&mut page, goal, kinds, STATES / 4) {
             Possibility::Possible(found) => found,
-            Possibility::Undecided(why) if why.contains("cannot repeat") => {
-                println!("FAIL {context}");
-                continue;
-            }
+            Possibility::Undecided(why) if why.contains("cannot repeat") => panic!("{context}: {why}"),
             _ => continue,
         };
         played += 1;
-        println!("{context}");
-        found.lines.iter().for_each(|it| println!("   {} {}", it.at, it.text));
         for line in &found.lines {
             assert!(translator.translate(&line.text).is_complete, "{}", line.text);
         }

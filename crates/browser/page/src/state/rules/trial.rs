@@ -134,14 +134,6 @@ impl Trial {
     }
 }
 
-/// Reports whether the page gives such names to runs, or has done so in an earlier release.
-pub fn is_name_of_run(name: &str) -> bool {
-    matches!(
-        name.split_once('“').map(|(kind, _)| kind),
-        Some("Unsafe: " | "Stuck: " | "Wrong step: " | "Shortest run without " | "Reduced run without ")
-    )
-}
-
 /// Says what a search of all states has covered, in three parts: its start, its reach, and its bounds.
 pub fn coverage(search: &SearchedStates) -> [String; 3] {
     let ([terms, commands, restarts, messages], states) = (search.bounds, grouped(search.states));

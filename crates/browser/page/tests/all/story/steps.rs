@@ -296,7 +296,11 @@ fn each_episode_of_a_run_that_breaks_a_guarantee_tells_something() {
     for &rule in sweep::size(&few[..], Rule::ALL) {
         let verdict = recorder::verdict_without(rule, |_| true).unwrap();
         let Some(found) = verdict.finding() else { continue };
-        let (mut tab, name, bytes) = (tab(), rule.name().to_owned(), sim::file::write(&found.scenario).unwrap());
+        let (mut tab, name, bytes) = (
+            tab(),
+            rule.name().to_owned(),
+            sim::file::write(&found.scenario).unwrap(),
+        );
         tab.send(ToRecorder::OpenFile { name, bytes });
         let told = crate::sharing::story(&mut tab);
         let whole = crate::told_runs::text(&told);

@@ -192,6 +192,11 @@ impl<'a> Trial<'a> {
     fn act(&mut self, action: &UserAction) {
         let running = self.world.nodes().count();
         self.world.act(action).expect(UNCHECKED);
+        if let UserAction::FireTimer(id) | UserAction::AlterMessage { to: id, .. } = *action
+            && self.world.nodes().any(|node| node.view().id == id)
+        {
+            self.note_step();
+        }
         // The world of a branch does not report starts and crashes.
         if let UserAction::Crash(node) | UserAction::Start(node) = *action
             && running != self.world.nodes().count()
@@ -211,7 +216,15 @@ impl<'a> Trial<'a> {
     /// Carries out the next event, if it is due by `until`.
     fn step(&mut self, until: Instant) -> bool {
         let has_stepped = self.world.step(until).expect(UNCHECKED);
-        if has_stepped && let Some(node) = self.world.touched() {
+        if has_stepped {
+            self.note_step();
+        }
+        has_stepped
+    }
+
+    /// Notes what a node has reported about its last input.
+    fn note_step(&mut self) {
+        if let Some(node) = self.world.touched() {
             for (_, event) in self.world.node_events() {
                 if let Some(cue) = cue_of(event) {
                     self.cues.push((cue, node));
@@ -222,7 +235,6 @@ impl<'a> Trial<'a> {
                 }
             }
         }
-        has_stepped
     }
 
     fn finish_instant(&mut self) {

@@ -1,0 +1,100 @@
+//! Makes a run from a scenario of the simulator.
+
+use std::cell::RefCell;
+
+use page_protocol::{RunId, Verdict};
+use raft_core::NodeId;
+use sim::{Move, Scenario};
+use timeline::EventIndex;
+use trace::RunEventKind;
+use trace::tape::TAPE_BYTES_MAX;
+
+use super::Run;
+use super::external_event::ExternalEvent;
+use super::findings::Failures;
+use super::scenario_cuts::ScenarioCuts;
+use super::verdict::verdict_of;
+use crate::task::Yielder;
+
+/// The maximum number of events of a scenario that are run: an hour of most scenarios.
+const EVENTS_MAX: u64 = 6_000_000;
+/// The memory limit of a scenario, in bytes, and the part of it for the timeline. It is low because the simulated world takes memory, too.
+const SCENARIO_BYTES_MAX: usize = TAPE_BYTES_MAX / 4;
+const SCENARIO_RECORD_BYTES_MAX: usize = SCENARIO_BYTES_MAX / 4;
+
+impl Run {
+    /// Runs a scenario, with the verdict of its simulated world.
+    pub(crate) async fn of_scenario(
+        members: &[NodeId],
+        id: RunId,
+        name: String,
+        scenario: Scenario,
+        yielder: &Yielder,
+    ) -> Run {
+        // The time after the last fault can be as long as the scenario, but is mostly short, so the progress leaves it out.
+        let whole = scenario.settings.duration.0.max(1) as f64;
+        let mut event_index = EventIndex::new(members.to_vec());
+        event_index.limit(SCENARIO_RECORD_BYTES_MAX);
+        let mut run = Run::new(members, id, name, SCENARIO_BYTES_MAX);
+        run.judged_elsewhere = Some(Verdict::default());
+        run.checked_run.disable_checks();
+        let of_clients = RefCell::new(Vec::new());
+        let mut cuts = ScenarioCuts::new(&scenario);
+        let outcome = sim::run_recorded_async(
+            &scenario,
+            EVENTS_MAX,
+            |event| {
+                event_index.add_event(&event);
+                cuts.note(&scenario, &event);
+                if let RunEventKind::Invoked { .. } | RunEventKind::Returned { .. } | RunEventKind::GaveUp { .. } =
+                    event.what
+                {
+                    of_clients.borrow_mut().push(event);
+                }
+            },
+            async |segments, sent, progress| {
+                let calls = of_clients.take();
+                // Other scenarios can begin a new history, in which earlier answers do not count.
+                if is_about_harm(&scenario) {
+                    calls.iter().for_each(|event| run.evidence.note_call(event));
+                }
+                for (at, what) in ExternalEvent::merged(calls, sent) {
+                    run.scenario_calls.push(at, what);
+                }
+                run.record_all(segments);
+                while run.work(1 << 16) {}
+                let events = progress.events as f64 / EVENTS_MAX as f64;
+                yielder
+                    .pause((progress.now.0 as f64 / whole).max(events).min(0.99))
+                    .await;
+            },
+        )
+        .await;
+        run.failed_elsewhere = Failures {
+            violation: outcome.violation.clone(),
+            wrong_step: outcome.wrong_step.clone(),
+            worse_vote: outcome.worse_vote.clone(),
+        };
+        let tape = &run.checked_run.tape;
+        let nodes = tape.members().filter_map(|id| tape.node(id));
+        run.judged_elsewhere = Some(Verdict {
+            committed: nodes.map(|node| node.view().commit_index.0).max().unwrap_or_default(),
+            ..verdict_of(outcome)
+        });
+        (run.scenario, run.scenario_cuts) = (Some(scenario), Some(cuts));
+        // The world knows the fate of each message. A replay of the tape does not, because the nodes' own links are perfect here.
+        run.event_index = event_index;
+        run
+    }
+
+    /// Reports whether it is a scenario whose single moves include calls of clients.
+    pub(crate) fn has_calls_in_moves(&self) -> bool {
+        let mut moves = self.scenario.iter().flat_map(|scenario| &scenario.moves);
+        moves.any(|(_, next)| matches!(next, Move::Call(..)))
+    }
+}
+
+/// Reports whether a scenario goes on after a wrong step, up to harm.
+fn is_about_harm(scenario: &Scenario) -> bool {
+    scenario.settings.runs_to_harm || !scenario.settings.edits.is_empty()
+}
