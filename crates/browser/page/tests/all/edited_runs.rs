@@ -42,8 +42,8 @@ const CASES: [&str; 7] = [
 ];
 /// The most sentences in the story of a stall.
 const STALL_SENTENCES_MAX: usize = 30;
-/// The same for harm.
-const HARM_SENTENCES_MAX: usize = 25;
+/// The same for each case with harm. The third needs several clients.
+const HARM_SENTENCES_MAX: [usize; 3] = [25, 25, 40];
 
 /// For each case, the run with its harm, or with the first stall that the search finds.
 static FOUND: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
@@ -172,7 +172,11 @@ fn the_runs_that_the_search_finds_are_told_truly_up_to_their_harm_or_stall() {
         let is_harm = matches!(VerdictClaim::of(&tab.panel.verdict), VerdictClaim::Harm(..));
         assert_eq!(is_harm, number < 3, "{edit}");
         if is_harm {
-            assert!(sentences(&told).count() <= HARM_SENTENCES_MAX, "{}", text(&told));
+            assert!(
+                sentences(&told).count() <= HARM_SENTENCES_MAX[number],
+                "{}",
+                text(&told)
+            );
         } else {
             let last = &sentences(&told).last().unwrap().claim;
             assert!(matches!(last, Claim::Violated { guarantee, .. } if *guarantee == Guarantee::CommitsInTime));
