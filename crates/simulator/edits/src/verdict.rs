@@ -9,6 +9,7 @@ use crate::situations::Cost;
 /// What an edit does to three to five nodes without extensions, with crashes and a bad network. A switch also gets the extensions and
 /// the faults that its rule is about.
 #[derive(Clone, Debug)]
+#[allow(clippy::large_enum_variant, reason = "a whole search makes one")]
 pub enum Verdict {
     /// It does harm in this run: two leaders of one term, two different entries committed at one index, or answers that no single
     /// queue can give.

@@ -38,7 +38,7 @@ fn counts(page: &mut Page) -> Vec<u64> {
 
 fn visit(page: &mut Page, line: Line, later: bool) -> Shown {
     send(page, follow(line));
-    shown(&send(page, UsesRequest::Visit { later })).expect(line.name())
+    shown(&send(page, UsesRequest::Visit { later })).unwrap_or_else(|| panic!("{}", line.name()))
 }
 
 fn status(shown: &Shown, id: NodeId) -> Option<&Status> {

@@ -37,11 +37,11 @@ fn on_page(found: &Finding, name: &str) -> page_protocol::Verdict {
     let mut page = Page::new(3, 0);
     page.open("run", bytes);
     assert_eq!(notices(&page.frame()), [""; 0], "{name}");
-    let verdict = page.recording.panel().into_iter().find_map(|part| match part {
+    let verdict = page.recording.panel().iter().find_map(|part| match part {
         FromRecorder::Verdict(verdict) => Some(verdict),
         _ => None,
     });
-    page_protocol::Verdict::clone(&verdict.unwrap())
+    page_protocol::Verdict::clone(verdict.unwrap())
 }
 
 /// Checks that the page finds the simulator's kind of harm, and returns it.
