@@ -104,7 +104,7 @@ crate::line::lines! {
     fn match_index(known: u64, confirmed: u64, our_index: u64) -> u64 { known.max(confirmed) }
 
     /// From which entry do I retry?
-    /// The follower lacks the entry at `refused`. Its hint skips a whole term, instead of one entry with each round trip.
+    /// The follower lacks the refused entry. Its hint skips a whole term, instead of one entry with each round trip.
     #[line(RetryIndex, Replication)]
     fn retry_index(refused: u64, hint: u64) -> u64 { hint }
 
@@ -114,7 +114,7 @@ crate::line::lines! {
     fn copies_needed(voters: u64) -> u64 { voters / 2 + 1 }
 
     /// May I count the copies of this entry?
-    /// Only in my own term: figure 8 loses an older entry that a majority has. `oldest_term` is that of the first uncommitted entry.
+    /// Only in my own term: figure 8 loses an older entry that a majority has. The oldest term is that of the first uncommitted entry.
     #[line(MayCommit, OwnTerm)]
     fn may_commit(entry_term: u64, oldest_term: u64, our_term: u64) -> bool { entry_term == our_term }
 }

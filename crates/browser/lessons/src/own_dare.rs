@@ -48,7 +48,7 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
     let task = [
         "Raft has elected Node 1 and confirmed 42. From now on, the nodes run with the change.",
         &goal.task,
-        "Perhaps no moves can do that.",
+        "This position may not allow that.",
     ];
     let snapshots = if is_about_snapshots {
         FEW_ENTRIES

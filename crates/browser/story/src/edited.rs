@@ -125,6 +125,9 @@ fn situation(node: NodeId, line: Line, arguments: &[u64]) -> Option<String> {
         (L::StepsDown | L::ForgetsVote | L::CountsVote | L::ObeysLeader | L::CountsReply, [theirs, ours]) => {
             format!("The message is from term {theirs}, and {node} is in term {ours}.")
         }
+        (L::ElectionTimeout, [_, shortest, longest]) => {
+            format!("Raft draws each timeout between {shortest} and {longest} ms.")
+        }
         (L::MatchIndex, [_, confirmed, ours]) => {
             format!("The follower confirms its log up to index {confirmed}. The leader’s log ends at {ours}.")
         }

@@ -29,6 +29,8 @@ impl HealthySet {
         // Without these extensions, a single faulty node can stop a healthy majority for ever. Raft then promises only this much.
         let is_sheltered = features.pre_vote && features.check_quorum && features.leave_stalled_disk;
         let (deaf, mute) = match is_sheltered {
+            // The other nodes are down.
+            _ if settings.needs_running_majority() => (0, 0),
             true => (drawn as u16, (drawn >> 16) as u16),
             false => (u16::MAX, u16::MAX),
         };

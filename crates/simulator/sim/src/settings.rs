@@ -290,6 +290,12 @@ impl Settings {
         u64::from(COMMITS_WITHIN.saturating_sub(self.timeouts_spared))
     }
 
+    /// Reports whether the check of liveness is about all running nodes, and not about a drawn majority. That holds for an edited run, and
+    /// for the same run with Raft's lines.
+    pub(crate) fn needs_running_majority(&self) -> bool {
+        !self.edits.is_empty() || self.runs_to_harm && self.rules == Rules::default() && self.features == Features::NONE
+    }
+
     /// Returns the number of nodes that found the cluster.
     pub fn founders(&self) -> u8 {
         self.nodes.saturating_sub(self.spares)

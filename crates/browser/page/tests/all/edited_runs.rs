@@ -247,6 +247,20 @@ fn branches_keep_the_edits_and_are_told_truly() {
     findings.conclude(&[]);
 }
 
+#[test]
+fn a_branch_of_a_found_run_elects_by_itself() {
+    for scenario in &FOUND[..3] {
+        let (mut tab, told) = told_run(scenario);
+        let push = told.episodes.iter().find(|it| it.title.starts_with("push")).unwrap();
+        look_at(&mut tab, story::journal::just_before(push.began));
+        tab.send(ToRecorder::Act(UserAction::Crash(NodeId(1))));
+        let told = judge(&mut tab, None, &mut Findings::default());
+        let wins =
+            |it: &story::Sentence| it.at > push.began && matches!(it.claim, Claim::Elected { .. } | Claim::Wins { .. });
+        assert!(sentences(&told).any(wins), "{}", text(&told));
+    }
+}
+
 /// A lesson or a dare prepares its position with Raft.
 #[test]
 fn a_branch_that_edits_its_nodes_is_told_and_compared_from_there() {
@@ -290,6 +304,8 @@ fn the_same_moves_with_the_rule_end_well_also_for_the_reader_of_a_link() {
         let is_good = |line: &String| line.starts_with("With the rule, ");
         assert!(lines.first().is_some_and(is_good), "{edit}: {:?}", pair.ending);
         assert_eq!(pair.ends[1].label, None);
+        let running = |side: usize| Vec::from_iter(pair.ends[side].cluster().nodes().map(|node| node.is_up()));
+        assert_eq!(running(0), running(1), "{edit}");
         let (claim, _) = &pair.tracks[0][pair.stop.unwrap()];
         assert!(
             claim.as_ref().unwrap().first_difference().is_some(),

@@ -177,7 +177,12 @@ impl Recording {
 
     /// Starts a new branch at an instant of a run.
     pub(super) fn branch_at(&mut self, id: RunId, at: Instant) -> Option<RunId> {
-        let run = self.new_branch(self.runs.get(&id)?, at, at.0 ^ (u64::from(self.next_run) << 48));
+        let parent = self.runs.get(&id)?;
+        let mut run = self.new_branch(parent, at, at.0 ^ (u64::from(self.next_run) << 48));
+        if self.run_at(parent, at).has_timers_by_hand(at) {
+            // Otherwise the person would wait a minute for each election.
+            run.act_as(Author::Page, &UserAction::SetTiming(raft_core::Timing::default()));
+        }
         self.add_branch(run).map_err(|why| self.notify(why)).ok()
     }
 

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use page_protocol::{RunId, Verdict};
-use raft_core::NodeId;
+use raft_core::{Instant, NodeId};
 use sim::{Move, Scenario};
 use timeline::EventIndex;
 use trace::RunEventKind;
@@ -85,6 +85,18 @@ impl Run {
         // The world knows the fate of each message. A replay of the tape does not, because the nodes' own links are perfect here.
         run.event_index = event_index;
         run
+    }
+
+    /// Reports whether it is a scenario about harm in which a search sets each timer by hand at this instant.
+    pub(crate) fn has_timers_by_hand(&self, at: Instant) -> bool {
+        let moves = self
+            .scenario
+            .as_ref()
+            .filter(|it| is_about_harm(it))
+            .map(|it| &it.moves);
+        moves
+            .and_then(|moves| moves.first())
+            .is_some_and(|(first, _)| *first <= at)
     }
 
     /// Reports whether it is a scenario whose single moves include calls of clients.

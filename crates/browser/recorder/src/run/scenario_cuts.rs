@@ -74,6 +74,12 @@ impl ScenarioCuts {
         }
     }
 
+    /// Returns the instant at which the check of liveness has ended. The simulator then repairs everything.
+    pub(crate) fn repaired_at(&self) -> Option<Instant> {
+        let (_, during) = self.healthy.as_ref()?;
+        Some(during.end).filter(|end| *end != Instant::NEVER)
+    }
+
     /// Returns the nodes to which the direction of the link from a node is cut at the end of an instant.
     pub fn cut_from(&self, from: NodeId, at: Instant) -> Vec<NodeId> {
         let lasting = || self.faults.iter().filter(|cut| (cut.fault.at..cut.ended).contains(&at));

@@ -122,6 +122,8 @@ pub(super) fn repeat(
     let (scenario, mut first) = match start {
         Start::Scenario(name, mut scenario) => {
             scenario.settings.rules = restore(scenario.settings.rules);
+            // It keeps the checks of the edited run, and the nodes that must commit in the end.
+            scenario.settings.runs_to_harm |= !scenario.settings.edits.is_empty();
             scenario.settings.edits = Edits::default();
             for (_, next) in &mut scenario.moves {
                 if let Move::TakeOver(rules, _) = next {

@@ -56,6 +56,13 @@ impl Answer<'_> {
         }
         lines.push(String::new());
         lines.push(match self.verdict {
+            // The detail names only the calls since the last answers that fit.
+            Verdict::Unsafe(found) if found.violation.guarantee == sim::check::Guarantee::Linearizable => {
+                format!(
+                    "Unsafe: after the earlier answers of the run, {}.",
+                    found.violation.detail
+                )
+            }
             Verdict::Unsafe(found) => format!("Unsafe: {}.", found.violation.detail),
             Verdict::Stuck(stall, _) => {
                 format!(

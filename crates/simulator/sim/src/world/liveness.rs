@@ -53,7 +53,8 @@ impl World<'_> {
     /// # Errors
     /// There is no commit in time, or a checker found another violation.
     pub(crate) fn check_liveness(&mut self) -> Result<Option<Duration>, Violation> {
-        let (healthy, time) = if self.is_edited() {
+        let is_of_all = self.settings().needs_running_majority();
+        let (healthy, time) = if is_of_all {
             (Some(self.running_majority()), self.time_to_commit_edited())
         } else {
             (
@@ -78,7 +79,7 @@ impl World<'_> {
             }
         }
         // A change that was planned before can have made other nodes the voters.
-        if self.has_ended() || !(self.is_edited() || self.is_majority_everywhere(&healthy.ids().collect::<Vec<_>>())) {
+        if self.has_ended() || !(is_of_all || self.is_majority_everywhere(&healthy.ids().collect::<Vec<_>>())) {
             return Ok(None);
         }
         let detail = format!(

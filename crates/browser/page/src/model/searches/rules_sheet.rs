@@ -60,6 +60,8 @@ pub struct RulesSheet {
     offered: Option<String>,
     /// The line whose uses the recorder counts.
     followed: Option<Line>,
+    /// Whether harm was found while a person watched the stall, or waited for its run.
+    replaces_stall: bool,
 }
 
 impl RulesSheet {
@@ -96,6 +98,7 @@ impl Model {
             self.searches.rules.draft = Draft::from(&edits);
             self.unfold_row(edits.all().first().map(|edit| Row::Line(edit.line())));
         }
+        self.replace_stall();
         let sheet = &mut self.searches.rules;
         let seen = match sheet.row {
             Some(Row::Line(line)) if self.layout.side_tab == SideTab::Rules && !sheet.shows_trial => Some(line),
@@ -148,7 +151,7 @@ impl Model {
         };
         let is_known = |trial: &Trial| trial.change == change && trial.search == Search::Ended;
         let (known, expected) = (sheet.trial.take_if(|trial| is_known(trial)), sheet.expected.take());
-        sheet.shows_trial = true;
+        (sheet.shows_trial, sheet.replaces_stall) = (true, false);
         if let Some(known) = known {
             sheet.trial = Some(Trial { expected, ..known });
             self.present_verdict();
@@ -202,8 +205,22 @@ impl Model {
         let has_trouble = |verdict: &ChangeVerdict| verdict.kind != VerdictKind::NothingFound;
         let is_awaited = sheet.shows_trial && self.layout.side_tab == SideTab::Rules;
         let plays = is_awaited && trial.verdict.as_ref().is_some_and(has_trouble);
+        let watches_stall = trial.is_shown(&self.panel) || trial.awaits_run(&self.panel);
         self.effect(Effect::Announce(trial.headline().to_owned()));
+        self.searches.rules.replaces_stall = watches_stall && self.layout.side_tab == SideTab::Story;
         if plays && self.may_ask_recorder().is_ok() {
+            self.play_found_run();
+        }
+        self.replace_stall();
+    }
+
+    /// Plays the run with the harm as soon as the recorder has opened the stall, if that is still on the stage.
+    fn replace_stall(&mut self) {
+        let sheet = &mut self.searches.rules;
+        if let Some(trial) = sheet.trial.as_ref().filter(|trial| !trial.awaits_run(&self.panel))
+            && std::mem::take(&mut sheet.replaces_stall)
+            && trial.is_shown(&self.panel)
+        {
             self.play_found_run();
         }
     }

@@ -128,9 +128,17 @@ impl Trial {
 
     /// Reports whether a run of this trial is shown: that of the present answer, or the stall that came before it.
     pub fn is_shown(&self, panel: &Panel) -> bool {
-        panel.shown().zip(self.opened_after).is_some_and(|(run, after)| {
-            run.id > after && PREDICTIONS.iter().any(|(kind, _)| self.name_for(*kind) == run.name)
-        })
+        panel.shown().is_some_and(|run| self.has_found(run.id, &run.name))
+    }
+
+    /// Reports whether the page has sent the recorder a run of this trial, and the recorder has none yet.
+    pub fn awaits_run(&self, panel: &Panel) -> bool {
+        self.opened_after.is_some() && !panel.runs.iter().any(|run| self.has_found(run.id, &run.name))
+    }
+
+    fn has_found(&self, id: RunId, name: &str) -> bool {
+        self.opened_after.is_some_and(|after| id > after)
+            && PREDICTIONS.iter().any(|(kind, _)| self.name_for(*kind) == name)
     }
 }
 

@@ -108,7 +108,7 @@ pub(crate) fn RunVerdict() -> impl IntoView {
             let found = is_found.then(|| {
                 view! {
                     {meaning()}
-                    {progress()}
+                    <div hidden=trial_flag(|trial| trial.search == Search::Ended)>{progress()}</div>
                     <button class="next" data-do="play-found" hidden=is_this_run on:click=act(play)>"Play the run with the harm"</button>
                     <button class="bounds-link" hidden=trial_flag(|trial| trial.verdict.as_ref().is_none_or(|it| it.searched.is_none())) on:click=details>"What was tried"</button>
                 }

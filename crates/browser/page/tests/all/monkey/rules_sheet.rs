@@ -6,7 +6,7 @@ use page::model::searches::{Row, RulesCommand, SearchCommand};
 use page::state::inside::selection::SideTab;
 use page::state::panel::is_own_name;
 use page::state::rules::trial::{Search, Trial};
-use page_protocol::{LIVE, Request, UsesRequest, VerdictKind};
+use page_protocol::{ChangeOfRaft, ExhaustiveReport, LIVE, Request, UsesRequest, VerdictKind};
 use raft_core::{Line, Rule};
 use story::Tempo;
 
@@ -67,6 +67,28 @@ fn a_stall_is_shown_while_the_search_for_harm_goes_on_and_stays_after_a_stop() {
     page.send(SearchCommand::Cancel);
     assert_eq!(said(&page), ("Stuck.", "You expected harm.", 0));
     assert_eq!(trial(&page).status(), "The search for harm was stopped.");
+}
+
+#[test]
+fn harm_replaces_a_stall_on_the_stage_however_late_the_recorder_opens_that() {
+    let edit = ChangeOfRaft::Edits(trace::edits::parse("is_up_to_date = their_index >= our_index").unwrap());
+    let harm = recorder::judge_change(&edit, |_| true).unwrap();
+    for (recorder_ms, watched_ms) in [(0, 0.0), (0, 500.0), (300, 0.0), (300, 2_000.0)] {
+        let mut page = Page::calm(0, 3);
+        page.delays.recorder_ms = recorder_ms;
+        change(&mut page, Line::IsUpToDate, "their_index >= our_index");
+        page.send(RulesCommand::FindOut);
+        page.wait_until("the stall", |page| trial(page).headline() == "Stuck.");
+        page.wait(watched_ms);
+        page.searchers[0]
+            .verdict
+            .push_back(ExhaustiveReport::Judged(harm.clone()));
+        page.wait_until("the run with the harm", |page| {
+            (page.model.panel().shown()).is_some_and(|run| run.name.starts_with("Unsafe"))
+        });
+        let runs = &page.model.panel().runs;
+        assert!(runs.iter().any(|run| run.name.starts_with("Stuck")), "{recorder_ms}");
+    }
 }
 
 #[test]

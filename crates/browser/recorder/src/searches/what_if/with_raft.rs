@@ -13,6 +13,7 @@ use story::requests::{Pair, Passage};
 
 use super::WhatIfs;
 use crate::recording::{Recording, cut};
+use crate::run::Run;
 use crate::searches::schedule::{repeat, schedule_of};
 use crate::task::run_to_completion;
 
@@ -94,8 +95,12 @@ impl WhatIfs<'_> {
         let run = &this.recording.runs[&twin.last];
         let (from, (mut other, mut end)) = (this.fork(run), this.story(run));
         if run.scenario.is_some() {
-            // A scenario without harm goes on to its final checks.
+            // A scenario without harm goes on to its final checks, for which its faults end.
             end = end.min(this.passage.until);
+            let repaired_at = |run: &Run| run.scenario_cuts.as_ref()?.repaired_at();
+            if let (Some(repaired), None) = (repaired_at(run), repaired_at(this.run)) {
+                end = end.min(just_before(repaired)).max(from);
+            }
         }
         other.retain(|told| (from..=end).contains(&told.at));
         let mut real = this.passage.sentences.clone();

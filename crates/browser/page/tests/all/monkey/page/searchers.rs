@@ -18,7 +18,7 @@ pub(crate) struct SearchWorker {
     futures: Option<Search>,
     seeds: Option<OtherSeeds>,
     /// The reports about a verdict that are still to come.
-    verdict: VecDeque<ExhaustiveReport>,
+    pub(crate) verdict: VecDeque<ExhaustiveReport>,
 }
 
 impl SearchWorker {

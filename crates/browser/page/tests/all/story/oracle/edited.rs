@@ -25,6 +25,7 @@ impl Oracle<'_> {
                 (Line::MatchIndex, &[_, confirmed, last]) => {
                     confirmed <= last && self.is(*node, |own| last <= own.last_index.0)
                 }
+                (Line::ElectionTimeout, &[drawn, shortest, longest]) => (shortest..=longest).contains(&drawn),
                 (_, &[.., term]) => self.ever(*node, |own| own.status.term.0 == term),
                 _ => false,
             },

@@ -258,7 +258,12 @@ pub(super) fn commit(step: &Transition, from: LogIndex, index: LogIndex, copies:
         (index, term),
         copies,
     )
-    .code("commit-count", &[("to", &index), ("self.commit_index", &from)]);
+    .code("commit-count", &[("to", &index), ("self.commit_index", &from)])
+    .line(
+        &step.before,
+        Line::CopiesNeeded,
+        &[("voters", &step.before.view().configuration.voters().count())],
+    );
     Some(
         own_term_code(draft, &step.after, term, from)
             .switch(Rule::FullMajority)
