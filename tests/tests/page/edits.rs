@@ -108,7 +108,7 @@ fn a_line_of_why_opens_in_the_sheet_and_leads_to_its_uses() {
         page.click("[data-rule=votes_needed] > button");
         page.press(ESCAPE);
 
-        page.click_text(".story [data-at]", "wins");
+        page.click_text(".story [data-at]", "becomes leader");
         page.click("[data-do=why]");
         page.click(".answer [data-do=change-line]");
         page.find("#rules:not([hidden]) [data-rule=votes_needed] > [aria-expanded=true]");

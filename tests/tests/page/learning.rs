@@ -139,7 +139,7 @@ fn a_lesson_by_keyboard_alone() {
         page.find("[data-lesson=figure-8]");
         assert!(!is_visible(page, "[data-lesson=figure-8]"));
         page.type_into("#gallery input[type=search]", "previous term");
-        says(page, "#gallery", "Found: 7");
+        says(page, "#gallery", "Found: 8");
         assert!(is_visible(page, "[data-lesson=figure-8]") && !is_visible(page, "[data-lesson=five-copies]"));
     });
 }

@@ -210,7 +210,7 @@ fn the_link_of_a_dare_plays_and_a_dare_that_was_won_counts_as_won() {
         assert_eq!(
             page.text(".notices"),
             "This guarantee is violated: A committed entry is on the disks of a majority, and stays there. The rule “require more than \
-             half” (Raft §5.2) would have prevented this violation.\nWhat if…"
+             half” (Raft §5.2) would have prevented this violation.\nThe same moves with the rule"
         );
 
         page.load(&format!("{}icons/icon.svg", page.address()));

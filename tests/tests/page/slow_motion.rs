@@ -25,7 +25,7 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
     eventually(SECONDS_MAX, heading, || {
         let told = page.eval(&format!(
             "const episode = [...document.querySelectorAll('.episode')].findLast((it) => it.querySelector('h4').innerText);
-             const is_over = document.querySelector('[data-do=slow-skip]').hidden && document.querySelector('button.next:not([hidden])');
+             const is_over = document.querySelector('[data-do=slow-skip]').hidden && document.querySelector('button.next:not([hidden], .rules *, .change-verdict *, .change-actions *)');
              if (!is_over || !episode?.querySelector('h4').innerText.includes({heading:?})) return null;
              return [...episode.querySelectorAll('li span')].map((it) => it.textContent);"
         ));

@@ -301,7 +301,7 @@ fn value(line: Line, word: &str, place: Range<usize>) -> Parsed<(EditOperation, 
     let (line, names) = (line.name(), names.join(", "));
     wrong(
         place,
-        format!("“{line}” knows no “{word}”. Did you mean “{nearest}”? Its arguments are: {names}."),
+        format!("“{line}” knows no “{word}”. Did you mean “{nearest}”? Its arguments are “{names}”."),
     )
 }
 
