@@ -108,7 +108,10 @@ fn a_line_of_why_opens_in_the_sheet_and_leads_to_its_uses() {
         page.click("[data-rule=votes_needed] > button");
         page.press(ESCAPE);
 
-        page.click_text(".story [data-at]", "becomes leader");
+        let win = "const all = [...document.querySelectorAll('.story [data-at]')];
+            return all.findLast((it) => it.innerText.includes('votes and becomes leader'))?.innerText";
+        let win = eventually(30.0, "the win", || page.eval(win).as_str().map(str::to_owned));
+        page.click_text(".story [data-at]", &win);
         page.click("[data-do=why]");
         page.click(".answer [data-do=change-line]");
         page.find("#rules:not([hidden]) [data-rule=votes_needed] > [aria-expanded=true]");
