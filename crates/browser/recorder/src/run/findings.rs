@@ -3,7 +3,7 @@
 use node::Node;
 use node::protocol::NodeEvent;
 use page_protocol::{Check, Finding, Harm, Witnesses, restates_rule};
-use raft_core::{Event, Instant, LogIndex, NodeId, Term};
+use raft_core::{Event, Instant, LogIndex, NodeId, Rule, Term};
 use sim::check::{Guarantee, Violation, WrongStep};
 use sim::checked_run::LaterStep;
 use trace::{RunEvent, RunEventKind, SimulatedFault, UserAction};
@@ -128,8 +128,11 @@ impl Run {
         for (at, id, decision) in decisions.drain(..) {
             let Some(node) = tape.node(id) else { continue };
             // A recovery begins another history.
-            let is_new_history = match self.epoch.replace(node.epoch()) {
-                Some(known) => known != node.epoch(),
+            // Without the rule against that, a node of the earlier one still takes part in it.
+            let takes_part = |known: &node::Epoch| !node.rules().has(Rule::RefuseOtherEpoch) && *known > node.epoch();
+            let epoch = self.epoch.filter(takes_part).unwrap_or(node.epoch());
+            let is_new_history = match self.epoch.replace(epoch) {
+                Some(known) => known != epoch,
                 None => self.branched_from.is_some() && self.recovered_at() == Some(self.left()),
             };
             if is_new_history {

@@ -9,11 +9,10 @@ use sim::{Move, Scenario, file};
 use test_kit::page::{Page, notices};
 
 /// The switches that only stop the cluster.
-const STUCK: [Rule; 6] = [
+const STUCK: [Rule; 5] = [
     Rule::NoOpOnElection,
     Rule::TransferHasDeadline,
     Rule::CatchUpBeforeVoting,
-    Rule::ConfigurationInSnapshot,
     Rule::RemovedLeaderStepsDown,
     Rule::KeepLastVoter,
 ];

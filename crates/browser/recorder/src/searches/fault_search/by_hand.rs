@@ -66,6 +66,14 @@ pub(super) fn play(trial: &mut Trial, steps: &[PathStep], left_down: &[NodeId]) 
             player.clear_link(steps[sending].node, step.node);
         }
     }
+    // A message that no step receives must last long enough to be dropped.
+    let instant_links = player.trial.world.nodes().flat_map(|node| {
+        let links = node.links().filter(|(_, link)| !link.cut && link.delay_us == 0);
+        links.map(move |(to, _)| (node.view().id, to))
+    });
+    for (from, to) in Vec::from_iter(instant_links) {
+        player.clear_link(from, to);
+    }
     let mut lines = Vec::from_iter(story::changes(player.trial));
     for position in order(steps) {
         if player.trial.is_over() {
