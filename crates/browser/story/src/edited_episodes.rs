@@ -6,7 +6,7 @@ use crate::edited::OfEdit;
 use crate::episodes::{Claim, Episode, Sentence};
 use crate::harm::{episode_at, insert};
 
-/// So many episodes in a row that no action has caused are told. One sentence counts the rest.
+/// The most episodes without an action that the story tells in a row. One sentence counts the elections of the rest.
 const UNPROMPTED_MAX: usize = 3;
 
 impl OfEdit {

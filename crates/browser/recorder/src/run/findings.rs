@@ -128,7 +128,7 @@ impl Run {
         for (at, id, decision) in decisions.drain(..) {
             let Some(node) = tape.node(id) else { continue };
             // A recovery begins another history.
-            // Without the rule against that, a node of the earlier one still takes part in it.
+            // If `refuse_other_epoch` is off, a node of an earlier epoch takes part in the new history.
             let takes_part = |known: &node::Epoch| !node.rules().has(Rule::RefuseOtherEpoch) && *known > node.epoch();
             let epoch = self.epoch.filter(takes_part).unwrap_or(node.epoch());
             let is_new_history = match self.epoch.replace(epoch) {
