@@ -23,7 +23,7 @@ pub fn behind(cluster: &Cluster) -> Option<LaggingNode> {
     let leader = cluster.leader()?;
     let lacks = |node: &Node| leader.last_index().0.saturating_sub(node.last_index().0);
     // Under load, a working follower is always slightly late. It catches up soon.
-    let follows = |node: &Node| is_reached(cluster, leader, node) && node.last_index() >= leader.snapshot_index;
+    let follows = |node: &Node| is_reached(cluster, leader, node) && node.last_index() >= leader.snapshot_end();
     let last = cluster
         .members_only()
         .filter(|node| !follows(node))
@@ -31,7 +31,7 @@ pub fn behind(cluster: &Cluster) -> Option<LaggingNode> {
     (lacks(last) >= LACKS_MIN).then(|| LaggingNode {
         node: last.id,
         lacks: lacks(last),
-        needs_snapshot: last.last_index() < leader.snapshot_index,
+        needs_snapshot: last.last_index() < leader.snapshot_end(),
     })
 }
 
@@ -52,7 +52,7 @@ impl SnapshotWatch {
     pub fn look(&mut self, cluster: &Cluster) -> Option<NodeId> {
         let known = self.needs.and_then(|(id, last)| Some((cluster.node(id)?, last)));
         // Only a snapshot can replace entries that a node never had.
-        let helped = known.filter(|(node, last)| node.is_up() && node.snapshot_index > *last);
+        let helped = known.filter(|(node, last)| node.is_up() && node.snapshot_end() > *last);
         // Without a leader, nobody is behind, but the node still needs its snapshot.
         let needs = behind(cluster).filter(|behind| behind.needs_snapshot);
         let needs = needs.and_then(|behind| Some((behind.node, cluster.node(behind.node)?.last_index())));
@@ -92,6 +92,7 @@ mod tests {
     fn set_log(cluster: &mut Cluster, id: u8, snapshot: u64, last: u64) {
         cluster.set(NodeId(id), |node| {
             node.snapshot_index = LogIndex(snapshot);
+            node.status.as_mut().unwrap().snapshot_index = LogIndex(snapshot);
             let entry = |_| Entry {
                 term: Term(2),
                 payload: Payload::NoOp,

@@ -17,7 +17,7 @@ pub enum EntryMark {
     Uncommitted,
     /// The node has not flushed it.
     Unflushed,
-    /// Some entry is committed at this index, but no log shows any more whether it is this one.
+    /// Some entry is committed at this index, but no log on the page shows whether it is this one.
     Undecided,
 }
 
@@ -58,6 +58,16 @@ impl Cluster {
 }
 
 impl Node {
+    /// Returns the last entry that its snapshot replaces.
+    pub fn snapshot_end(&self) -> LogIndex {
+        (self.status.as_ref()).map_or(self.snapshot_index, |status| status.snapshot_index)
+    }
+
+    /// Reports whether its log has an entry that the page lacks. In the past, the page gets only the end of a long log.
+    pub fn hides(&self, index: LogIndex) -> bool {
+        self.snapshot_end() < index && index <= self.snapshot_index
+    }
+
     /// Returns the last entry of its log that it knows to be committed, or knew before a crash.
     pub fn last_committed(&self) -> LogIndex {
         let known = self.status.as_ref().map(|status| status.commit_index);

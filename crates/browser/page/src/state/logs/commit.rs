@@ -210,6 +210,7 @@ fn other_entry(cluster: &Cluster, leader: &Node, node: &Node, index: LogIndex) -
     let reason = match leader.entry(index) {
         Some(leaders) if leaders.term != own => CommitClaim::OtherTerms(own, leaders.term),
         None if index > leader.last_index() => CommitClaim::LeaderEndsAt(leader.last_index()),
+        None if leader.hides(index) => return None,
         None if matches!(
             cluster.mark(node, index)?,
             EntryMark::Undecided | EntryMark::Uncommitted | EntryMark::Unflushed
@@ -281,6 +282,9 @@ fn is_stored(leader: &Node, status: &Status, id: NodeId, index: LogIndex) -> boo
 }
 
 fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> Vec<(NodeId, Copy)> {
+    if leader.hides(index) {
+        return Vec::new();
+    }
     let has_it = |node: &Node| match (node.entry(index), leader.entry(index)) {
         (Some(own), Some(leaders)) => own.term == leaders.term,
         (Some(_), None) => index <= node.last_committed() || is_stored(leader, status, node.id, index),

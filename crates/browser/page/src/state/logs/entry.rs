@@ -106,7 +106,8 @@ pub fn claims(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<EntryClaim
     let keeps = |other: &&Node| other.is_up() || other.status.as_ref().is_some_and(|its| index <= its.durable_index);
     let holders = cluster.nodes().filter(|other| other.entry(index) == node.entry(index));
     let holders: Vec<NodeId> = holders.filter(keeps).map(|other| other.id).collect();
-    claims.extend((!holders.is_empty()).then_some(EntryClaim::InLogs(holders)));
+    let is_whole = !holders.is_empty() && !cluster.nodes().any(|other| other.hides(index));
+    claims.extend(is_whole.then_some(EntryClaim::InLogs(holders)));
     claims
 }
 
@@ -138,7 +139,7 @@ pub fn about(node: &Node, index: LogIndex) -> Vec<String> {
             "It replaces entries 1 to {}: they were committed, applied and then deleted (§7).",
             status.snapshot_index
         )],
-        _ if index <= node.snapshot_index => vec!["In the past, the page shows only the end of a long log.".to_owned()],
+        _ if node.hides(index) => vec!["In the past, the page shows only the end of a long log.".to_owned()],
         _ => vec!["This node does not have it.".to_owned()],
     }
 }

@@ -15,6 +15,8 @@ pub enum NoQueues {
     Elsewhere,
     /// The answer depends on a node that has not reported its log.
     Unreported,
+    /// The answer depends on the beginning of a long log, which the page lacks in the past.
+    Unseen,
 }
 
 /// Returns why a node has no queues.
@@ -31,6 +33,8 @@ pub fn no_queues(cluster: &Cluster, node: Option<&Node>) -> NoQueues {
     let has_queue = |node: &Node| node.queues.count > 0 || node.log.iter().any(creates);
     if node.is_some_and(has_queue) {
         NoQueues::NotApplied
+    } else if cluster.nodes().any(|node| node.hides(node.snapshot_index)) {
+        NoQueues::Unseen
     } else if !cluster.nodes().any(has_queue) {
         // A leader has every committed entry.
         if cluster.leader().is_some() || cluster.nodes().all(|node| node.status.is_some()) {
@@ -53,6 +57,7 @@ impl NoQueues {
             NoQueues::NotApplied => {
                 "The queues are in the log. This node applies its entries when it knows that they are committed."
             }
+            NoQueues::Unseen => "This node has no queue now.",
             NoQueues::Unreported => "Each node shows its queues when it runs.",
             NoQueues::Elsewhere => "This node has no queue. The entry that creates one is only on other nodes.",
         }

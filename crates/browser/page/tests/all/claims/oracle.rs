@@ -326,12 +326,18 @@ impl<'a> Oracle<'a> {
 
     fn queues(&mut self) {
         let states = |id: NodeId| self.ledger.states(id).iter().map(|state| state.has_queue);
+        let is_long = |state: &State| hides(state, state.status.snapshot_index.next());
         for node in self.cluster.nodes().filter(|node| node.queues.count == 0) {
             let claim = no_queues(self.cluster, Some(node));
             let lacks = |id: NodeId| states(id).any(|has| !has) || states(id).next().is_none();
             let is_true = match claim {
                 NoQueues::Nowhere => self.ledger.ids.iter().all(|id| lacks(*id)),
                 NoQueues::Unreported => self.ledger.ids.iter().any(|id| !self.ledger.runs(*id)),
+                NoQueues::Unseen => self
+                    .ledger
+                    .ids
+                    .iter()
+                    .any(|id| self.ledger.states(*id).iter().any(is_long)),
                 NoQueues::NotApplied => states(node.id).any(|has| has),
                 NoQueues::Elsewhere => lacks(node.id) && self.ledger.ids.iter().any(|id| states(*id).any(|has| has)),
             };
@@ -360,7 +366,8 @@ impl<'a> Oracle<'a> {
                 };
                 let knows = running.is_some_and(|state| index <= state.status.commit_index);
                 let has_applied = running.is_some_and(|state| index <= state.status.last_applied);
-                let in_snapshot = |id: &NodeId| ledger.states(*id).iter().any(|it| it.status.snapshot_index >= index);
+                let is_gone = |state: &State| state.status.snapshot_index >= index || hides(state, index);
+                let in_snapshot = |id: &NodeId| ledger.states(*id).iter().any(is_gone);
                 // Without a rule, two entries can have the same index and term.
                 let has_twin = || {
                     let others = ledger.ids.iter().flat_map(|id| ledger.states(*id));
@@ -580,4 +587,9 @@ fn knows_of(leader: &State, id: NodeId, index: LogIndex) -> bool {
         Some(follower) => follower.match_index >= index,
         None => leader.status.leader == Some(id) && leader.status.durable_index >= index,
     }
+}
+
+/// Reports whether an entry lies before the end of the log that the page gets in the past.
+fn hides(state: &State, index: LogIndex) -> bool {
+    index.0 + page_protocol::ENTRIES_SHOWN_MAX as u64 <= state.status.last_index.0
 }
