@@ -1,15 +1,18 @@
-//! The sentences that only an edited run has: where an edit first decides otherwise than Raft, and which guard stands in its way.
+//! The sentences that only the run of a changed Raft has: where an edit first decides otherwise, which guard stands in its way, and
+//! what a search does to a disk.
 
 use std::fmt;
 
-use raft_core::{Edit, IgnoreReason, Line, NodeId, Term, ValueKind};
+use raft_core::{Edit, IgnoreReason, Line, NodeId, Role, Term, ValueKind};
 use serde::{Deserialize, Serialize};
 use trace::edits::{FirstDifference, value, with_values};
+
+use crate::cluster::{Cluster, Node};
 
 /// The most characters of an edit with its values that a sentence quotes. *Why?* shows a longer one.
 const QUOTED_MAX: usize = 32;
 
-/// A statement about nodes that follow an edit.
+/// A statement about nodes that follow an edit, or lack a rule.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the comment of each variant explains its fields")]
 pub enum OfEdit {
@@ -31,10 +34,16 @@ pub enum OfEdit {
     Guards { node: NodeId, from: NodeId, guard: Guard },
     /// The leader becomes a follower because of a message, whose term need not be newer.
     StopsLeading { node: NodeId },
+    /// The node has just crashed, and its disk keeps only the first part of its unfinished writes.
+    Torn { node: NodeId },
+    /// The node has just crashed, and a bit of its log has flipped.
+    Flipped { node: NodeId },
     /// Since the sentence before, so many further elections were won, and no action has come.
     GoesOnSo { elections: usize },
     /// No node leads at the end of a stall, and this is the highest term.
     Leaderless { term: Term },
+    /// At the end of a stall, so many nodes are candidates in one term that the other running nodes can give none of them a majority.
+    VotesSplit { candidates: usize, term: Term },
 }
 
 /// A check of FTQueue that never fails with Raft's own lines.
@@ -77,6 +86,17 @@ impl OfEdit {
         all
     }
 
+    /// Returns the statements about a stall without a leader.
+    pub(crate) fn of_leaderless(cluster: &Cluster) -> Vec<OfEdit> {
+        let term = cluster.term();
+        let stands = |node: &&Node| node.role() == Some(Role::Candidate) && node.term() == term;
+        let candidates = cluster.nodes().filter(stands).count();
+        let others = cluster.nodes().filter(|node| node.is_up()).count() - candidates;
+        let is_split = candidates > 1 && 2 * (others + 1) <= cluster.nodes().count();
+        let split = is_split.then_some(OfEdit::VotesSplit { candidates, term });
+        split.into_iter().chain([OfEdit::Leaderless { term }]).collect()
+    }
+
     /// Returns the node that it is about.
     pub(crate) fn actor(&self) -> Option<NodeId> {
         match *self {
@@ -84,8 +104,10 @@ impl OfEdit {
             | OfEdit::Sees { node, .. }
             | OfEdit::Decides { node, .. }
             | OfEdit::Guards { node, .. }
+            | OfEdit::Torn { node }
+            | OfEdit::Flipped { node }
             | OfEdit::StopsLeading { node } => Some(node),
-            OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } => None,
+            OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } | OfEdit::VotesSplit { .. } => None,
         }
     }
 }
@@ -96,6 +118,9 @@ impl fmt::Display for OfEdit {
             OfEdit::Asks { node, edit } => format!("{node} reaches the edited line: {}", edit.line().question()),
             OfEdit::Sees { node, edit, arguments } => situation(*node, edit.line(), arguments).unwrap_or_default(),
             OfEdit::Leaderless { term } => format!("No node leads, although the elections have come to {term}."),
+            OfEdit::VotesSplit { candidates, term } => {
+                format!("{candidates} nodes stand in {term} at once. Each votes for itself, so the votes split.")
+            }
             OfEdit::Decides { node, edit, arguments } => decision(*node, edit, arguments),
             OfEdit::Guards { node, from, guard } => match guard {
                 Guard::Committed => {
@@ -109,6 +134,8 @@ impl fmt::Display for OfEdit {
                 }
             },
             OfEdit::StopsLeading { node } => format!("{node} gets a message, and stops leading."),
+            OfEdit::Torn { node } => format!("{node} was writing. Only the first part of that reaches its disk."),
+            OfEdit::Flipped { node } => format!("On the disk of {node}, a bit flips in the middle of the log."),
             OfEdit::GoesOnSo { elections } => format!("It goes on like this, with {elections} more elections."),
         })
     }

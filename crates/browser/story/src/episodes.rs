@@ -349,7 +349,7 @@ impl Story {
                     ("violation", "A node takes a wrong step")
                 }
                 Claim::Violated {
-                    guarantee: Guarantee::CommitsInTime,
+                    guarantee: Guarantee::CommitsInTime | Guarantee::Converges,
                     ..
                 } => ("stuck", "The cluster is stuck"),
                 _ => ("violation", "A guarantee is violated"),
@@ -358,9 +358,10 @@ impl Story {
                 && !cluster.edits.is_empty()
                 && cluster.nodes().all(|node| node.role() != Some(Role::Leader))
             {
-                let term = cluster.term();
                 self.add_closed(at, "no leader", "", self.recall(cluster));
-                self.add_sentence(at, term, Claim::Edited(OfEdit::Leaderless { term }));
+                for statement in OfEdit::of_leaderless(cluster) {
+                    self.add_sentence(at, cluster.term(), Claim::Edited(statement));
+                }
             }
             self.add_closed(at, title, heading, self.recall(cluster));
             self.add_sentence(at, cluster.term(), claim);

@@ -32,6 +32,14 @@ pub(crate) fn known_plans(rule: Rule, features: Features) -> Vec<Plan> {
         Rule::CommitByBothMajorities => (1..=ALL_ROUNDS)
             .map(|rounds| plan(2, u64::MAX, commit_by_old_voters(rounds)))
             .collect(),
+        Rule::CommitBeforeChange => (1..=ALL_ROUNDS)
+            .map(|rounds| plan(2, u64::MAX, early_end_of_change(rounds)))
+            .collect(),
+        Rule::ConfigurationFollowsTruncation => (1..=ALL_ROUNDS)
+            .map(|rounds| plan(2, u64::MAX, dropped_configuration(rounds)))
+            .collect(),
+        Rule::HardStateInOneRecord => vec![plan(0, u64::MAX, torn_vote())],
+        Rule::RefuseDamagedLog => vec![plan(0, u64::MAX, damaged_log())],
         _ => Vec::new(),
     }
 }
@@ -133,25 +141,90 @@ fn read_during_backlog() -> Vec<Play> {
     ];
     [
         with_queue(),
-        vec![Play::Backlog(ONE, TWO)],
+        vec![Play::Backlog(ONE, TWO, 5)],
         push(ONE, &[TWO]),
         read.to_vec(),
     ]
     .concat()
 }
 
-/// After so many rounds, only Node 1 has the new voters 1, 4 and 5. Node 2 commits with the old ones, and Node 1 wins with the new ones.
+/// Node 2 commits with the old voters, and Node 1 wins with the new ones.
 fn commit_by_old_voters(rounds: u8) -> Vec<Play> {
-    let change = [
+    [
+        with_queue(),
+        half_a_change(rounds),
+        vec![Play::Stand(TWO, vec![THREE, FOUR, FIVE])],
+        push(TWO, &[THREE]),
+        win_and_pop(ONE, &[FOUR, FIVE]),
+    ]
+    .concat()
+}
+
+/// Returns the plays that begin a change to the voters 1, 4 and 5. After the right number of rounds, only Node 1 has the joint
+/// configuration.
+fn half_a_change(rounds: u8) -> Vec<Play> {
+    vec![
         Play::SetVoters(ONE, 0b11001),
         Play::Rounds(ONE, vec![TWO, THREE, FOUR, FIVE], rounds),
-        Play::Stand(TWO, vec![THREE, FOUR, FIVE]),
+    ]
+}
+
+/// Node 1 wins again, and at once leaves the joint configuration that the old voters lack. They elect Node 2.
+fn early_end_of_change(rounds: u8) -> Vec<Play> {
+    [
+        with_queue(),
+        half_a_change(rounds),
+        vec![Play::Stand(ONE, vec![TWO, FOUR])],
+        push(ONE, &[FOUR]),
+        win_and_pop(TWO, &[THREE]),
+    ]
+    .concat()
+}
+
+/// Node 2 overwrites the joint configuration of Node 1, which keeps it in force, wins, and finishes the change without the old voters.
+fn dropped_configuration(rounds: u8) -> Vec<Play> {
+    let overwritten = [
+        Play::Stand(TWO, vec![THREE]),
+        Play::Rounds(TWO, vec![ONE], ALL_TRIPS),
+        Play::Stand(ONE, vec![TWO, FOUR]),
+        Play::Rounds(ONE, vec![FOUR], ALL_TRIPS),
+        Play::Rounds(ONE, vec![TWO], 1),
     ];
     [
         with_queue(),
-        change.to_vec(),
-        push(TWO, &[THREE]),
-        win_and_pop(ONE, &[FOUR, FIVE]),
+        half_a_change(rounds),
+        overwritten.to_vec(),
+        push(ONE, &[FOUR]),
+        win_and_pop(TWO, &[THREE]),
+    ]
+    .concat()
+}
+
+/// Node 3 has voted for Node 1 in term 2, and hears of term 3. Its disk keeps the empty vote but not the term, so it votes for Node 2, too.
+fn torn_vote() -> Vec<Play> {
+    vec![
+        Play::Rival(THREE, Vec::new()),
+        Play::Hold(THREE, ONE),
+        Play::Rival(TWO, Vec::new()),
+        Play::Rival(TWO, Vec::new()),
+        Play::Stand(ONE, vec![THREE]),
+        Play::Rival(ONE, Vec::new()),
+        Play::LateMessages(ONE),
+        Play::Unflushed(ONE, THREE),
+        Play::Tear(THREE),
+        Play::Restart(THREE),
+        Play::Canvass(TWO, vec![THREE]),
+    ]
+}
+
+/// Only Nodes 1 and 2 have a push. Node 2 starts with the part of its log before the damage, and wins with the vote of Node 3.
+fn damaged_log() -> Vec<Play> {
+    [
+        with_queue(),
+        vec![Play::Backlog(ONE, TWO, 3)],
+        push(ONE, &[TWO]),
+        vec![Play::FlipBit(TWO), Play::Restart(TWO)],
+        win_and_pop(TWO, &[THREE]),
     ]
     .concat()
 }

@@ -11,7 +11,7 @@
 //! | `states` | searches of all states, from empty disks and from prepared positions |
 //! | `plays`, `plan`, `stage` | runs in which an opponent chooses each leader and what it gets done; their reduction; their moves |
 //! | `opponent`, `positions`, `known_plans` | random plans; figures 7 and 8; the plans for switches that chance would not find |
-//! | `situations`, `stalls` | ordinary trouble, in which a majority must commit, and what an edit costs there; the short run of a stall |
+//! | `situations`, `known_stalls`, `stalls` | ordinary trouble, in which a majority must commit, and what an edit costs there; that of switches; the short run of a stall |
 //! | `seeds` | runs with random faults |
 //! | `story`, `difference` | the main events of a found run; the first step at which an edit decides otherwise than Raft |
 //!
@@ -22,6 +22,7 @@ mod climb;
 mod difference;
 mod judge;
 mod known_plans;
+mod known_stalls;
 mod opponent;
 mod plan;
 mod plays;

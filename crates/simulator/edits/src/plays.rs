@@ -23,8 +23,8 @@ pub(crate) enum Play {
     Create(NodeId),
     /// A leader gets a command: a client's push, if there is a queue.
     Command(NodeId),
-    /// A leader gets far more commands than a node applies in one step, and copies them to a follower.
-    Backlog(NodeId, NodeId),
+    /// A leader gets so many batches of commands, and copies them to a follower. A node applies two batches in one step.
+    Backlog(NodeId, NodeId, u8),
     /// A client asks a leader for the size of the queue.
     Read(NodeId),
     /// The clients that wait for an answer ask this leader.
@@ -62,6 +62,10 @@ pub(crate) enum Play {
     Restart(NodeId),
     /// A node crashes and stays down.
     Crash(NodeId),
+    /// A node crashes in the middle of its unfinished writes, and stays down.
+    Tear(NodeId),
+    /// A node crashes, a bit of its long log flips, and it stays down.
+    FlipBit(NodeId),
     /// A node starts again with an empty disk.
     Wipe(NodeId),
     /// A leader is asked to make the nodes with these bits the members.

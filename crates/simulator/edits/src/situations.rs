@@ -23,14 +23,14 @@ pub(crate) struct Situation {
     snapshot_after: u64,
 }
 
-const fn crash(node: u8) -> FaultSpec {
+pub(crate) const fn crash(node: u8) -> FaultSpec {
     FaultSpec::Crash {
         node: NodeId(node),
         tail: UnflushedTail::Lost,
     }
 }
 
-const LEADER_CRASH: FaultSpec = FaultSpec::LeaderCrash {
+pub(crate) const LEADER_CRASH: FaultSpec = FaultSpec::LeaderCrash {
     tail: UnflushedTail::Lost,
 };
 const LEADER_CUT: FaultSpec = FaultSpec::LeaderCut {
@@ -105,6 +105,15 @@ pub(crate) const SITUATIONS: [Situation; 10] = [
     },
 ];
 
+/// Returns a run whose timers, links and disks are those of an ordinary day, and whose majority must commit in the end.
+pub(crate) fn with_ordinary_timers(mut run: Scenario, seed: u64) -> Scenario {
+    let settings = &mut run.settings;
+    (settings.seed, settings.timing) = (seed, Timing::default());
+    (settings.delay_us, settings.jitter_us, settings.flush_us) = (4_000, 2_000, (1_000, 2_000));
+    (settings.clients, settings.queues, settings.checks_liveness) = (2, 1, true);
+    run
+}
+
 impl Situation {
     /// Returns its runs. If an edit makes the timeouts longer, everything happens that much later.
     pub(crate) fn runs(&self, edits: &Edits) -> impl Iterator<Item = Scenario> {
@@ -113,11 +122,9 @@ impl Situation {
             .iter()
             .flat_map(|nodes| (0..SEEDS).map(|seed| (*nodes, seed)));
         cases.map(|(nodes, seed)| {
-            let mut run = Scenario::for_moves(nodes, Features::NONE, None).edited(edits);
+            let mut run = with_ordinary_timers(Scenario::for_moves(nodes, Features::NONE, None).edited(edits), seed);
             let settings = &mut run.settings;
-            (settings.seed, settings.timing, settings.compact_after) = (seed, Timing::default(), self.snapshot_after);
-            (settings.delay_us, settings.jitter_us, settings.flush_us) = (4_000, 2_000, (1_000, 2_000));
-            (settings.clients, settings.queues, settings.checks_liveness) = (2, 1, true);
+            settings.compact_after = self.snapshot_after;
             let slowness = settings.longest_timeout().0.div_ceil(settings.timing.election_max.0);
             let time = |ms: u64| Duration::from_millis(ms * slowness);
             settings.duration = time(LASTS_MS);

@@ -85,7 +85,7 @@ impl<'a> Stage<'a> {
                 }
                 Some(_) => Ok(()),
             },
-            Play::Backlog(leader, follower) if self.leads(leader) => self.backlog(leader, follower),
+            Play::Backlog(leader, follower, batches) if self.leads(leader) => self.backlog(leader, follower, batches),
             Play::Read(leader) if self.leads(leader) && self.pushes.is_some() => self.call(leader, QueueCall::Size),
             Play::Retry(leader) if self.leads(leader) && self.pushes.is_some() => {
                 let waiting = Vec::from_iter((0..CLIENTS).filter(|client| !self.world.is_client_idle(*client)));
@@ -138,6 +138,8 @@ impl<'a> Stage<'a> {
             }
             Play::Restart(id) => self.step(id, Move::Restart(id)),
             Play::Crash(id) => self.make(Move::Crash(id)),
+            Play::Tear(id) => self.make(Move::Tear(id)),
+            Play::FlipBit(id) => self.make(Move::FlipBit(id)),
             Play::Wipe(id) => self.step(id, Move::Wipe(id)),
         }
     }
@@ -289,9 +291,8 @@ impl<'a> Stage<'a> {
         Ok(())
     }
 
-    fn backlog(&mut self, leader: NodeId, follower: NodeId) -> Result<(), Violation> {
-        const BATCHES: usize = 5;
-        for _ in 0..BATCHES {
+    fn backlog(&mut self, leader: NodeId, follower: NodeId, batches: u8) -> Result<(), Violation> {
+        for _ in 0..batches {
             for number in 0..APPLY_ENTRIES_MAX / 2 {
                 self.is_at_once = number > 0;
                 self.make(Move::Propose(leader, self.world.events()))?;

@@ -1,8 +1,9 @@
 //! The order of the searches for a rule that is switched off, until one finds harm.
 //!
-//! 1. Plays, which give the shortest runs: known ones, and then random ones.
-//! 2. Short runs with the faults that the rule is about.
-//! 3. The known run.
+//! 1. The trouble in which the switch is known to stall. The search for harm goes on after that.
+//! 2. Plays, which give the shortest runs: known ones, and then random ones.
+//! 3. Short runs with the faults that the rule is about.
+//! 4. The known run.
 //!
 //! After a wrong step, a run goes on by itself. If that does no harm, an opponent plays on from this step.
 
@@ -12,10 +13,12 @@ use sim::{Fault, FaultKind, FaultSpec, Scenario, ScenarioOptions, Settings, Unfl
 
 use crate::climb::{Climb, End};
 use crate::known_plans::known_plans;
+use crate::known_stalls::KnownStall;
 use crate::opponent::Opponent;
 use crate::plan::Opening;
+use crate::stalls::{stall_in, with_short_wait};
 use crate::subject::{Subject, up_to_harm};
-use crate::verdict::{Effort, Verdict, Way, is_harm, is_stall};
+use crate::verdict::{Effort, Stall, Verdict, Way, is_harm, is_stall};
 
 /// The number of plans from empty disks.
 const PLANS: u64 = 4_000;
@@ -41,6 +44,8 @@ pub fn judge_without(rule: Rule, known: &Scenario, mut goes_on: impl FnMut(Effor
 }
 
 fn try_all(climb: &mut Climb<'_>, rule: Rule, known: &Scenario) -> Result<(), End> {
+    climb.begin(Way::Situations, 0.0);
+    try_known_stall(climb, rule)?;
     climb.begin(Way::Plays, 0.2);
     climb.try_plans(&known_plans(rule, features_for(rule)))?;
     // The candidates of the plays ask for no pre-votes.
@@ -68,6 +73,20 @@ fn try_all(climb: &mut Climb<'_>, rule: Rule, known: &Scenario) -> Result<(), En
     let wrong_step = climb.reduced(&run, &violation, |smaller| violation_of(smaller).filter(is_same))?;
     climb.try_plays_after(&wrong_step, PLANS_AFTER_REDUCED)?;
     climb.note_wrong_step(wrong_step);
+    Ok(())
+}
+
+fn try_known_stall(climb: &mut Climb<'_>, rule: Rule) -> Result<(), End> {
+    let Some(known) = KnownStall::of(rule) else {
+        return Ok(());
+    };
+    let found = climb.reporting(|goes_on| {
+        let mut runs = known.runs(rule, features_for(rule));
+        let found = runs.find_map(|run| stall_in(&run, Way::Situations, goes_on))?;
+        Some(with_short_wait(found, goes_on))
+    })?;
+    let condition = known.condition.to_owned();
+    climb.stall = found.map(|finding| Stall { condition, finding });
     Ok(())
 }
 

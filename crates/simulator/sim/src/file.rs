@@ -6,18 +6,20 @@ use std::fmt;
 
 use node::bounded_decode::{BoundedDecodeError, take_within};
 use node::protocol::WORKERS_MAX;
-use raft_core::{Edits, EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, Revision, TimingError};
+use raft_core::{Edits, EmptyDisk, Features, Instant, NodeId, PRIORITY_MAX, Revision, Rules, TimingError};
 
 pub use crate::fault::FLUSH_US_MAX;
 use crate::fault::{Class, Fault, FaultSpec, Profile};
 use crate::moves::{MOVES_MAX, Move};
 use crate::scenario::Scenario;
-use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Wipes, skewed};
+use crate::settings::{Histories, RATE_MAX, SECONDS_MAX, Settings, Wipes, skewed};
 
 /// The first bytes of every file.
 pub const MAGIC: [u8; 8] = *b"ftqrun\r\n";
 /// The latest version of the format. This build writes each run in the oldest version from 7 on that can hold it.
-pub const VERSION: u8 = 13;
+pub const VERSION: u8 = 14;
+/// The last version without moves that damage a disk. Its other settings imply [`Settings::checks_all_running`].
+const VERSION_WITHOUT_DAMAGE: u8 = 13;
 /// The last version without [`Move::Call`] and the later moves. Only edited runs go on to harm, and the check of liveness takes its whole time.
 const VERSION_WITHOUT_CALLS: u8 = 12;
 /// The last version without edits. A run in the next has some, and its founders do not stand early.
@@ -88,13 +90,17 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     let without_moves = (scenario, extensions, hosts, checks);
     let names_disks = settings.histories == Histories::NamedWithDisks;
     let is_new = |(_, next): &(Instant, Move)| matches!(next, Move::Call(..) | Move::Retry(..) | Move::SetVoters(..));
-    let (version, body) = if scenario.moves.iter().any(is_new) || settings.runs_to_harm || settings.timeouts_spared > 0
-    {
-        let ending = (settings.runs_to_harm, settings.timeouts_spared, settings.founders_stand);
+    let does_damage = |(_, next): &(Instant, Move)| matches!(next, Move::Tear(_) | Move::FlipBit(_));
+    let ending = (settings.runs_to_harm, settings.timeouts_spared, settings.founders_stand);
+    let with_ending = (without_moves, &scenario.moves, &settings.edits, ending);
+    let is_implied = settings.checks_all_running == implies_all_running(settings);
+    let (version, body) = if scenario.moves.iter().any(does_damage) || !is_implied {
         (
             VERSION,
-            postcard::to_allocvec(&(without_moves, &scenario.moves, &settings.edits, ending)),
+            postcard::to_allocvec(&(with_ending, settings.checks_all_running)),
         )
+    } else if scenario.moves.iter().any(is_new) || settings.runs_to_harm || settings.timeouts_spared > 0 {
+        (VERSION_WITHOUT_DAMAGE, postcard::to_allocvec(&with_ending))
     } else if !settings.edits.is_empty() {
         (
             VERSION_WITHOUT_CALLS,
@@ -185,6 +191,11 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
     (settings.runs_to_harm, settings.timeouts_spared, settings.founders_stand) = ending;
     (settings.wipes, settings.lost_disk, settings.connections_close) = hosts;
     (settings.features, settings.priorities, settings.spares) = extensions;
+    let (checks_all_running, rest) = match *version > VERSION_WITHOUT_DAMAGE {
+        true => take_within(rest, EXTENSIONS_BYTES_MAX).map_err(|_| FileError::Damaged)?,
+        false => (implies_all_running(settings), rest),
+    };
+    settings.checks_all_running = checks_all_running;
     if !rest.is_empty() {
         return Err(FileError::Damaged);
     }
@@ -192,6 +203,11 @@ pub fn read(bytes: &[u8]) -> Result<Scenario, FileError> {
     check_moves(&scenario)?;
     check_edited(&scenario)?;
     Ok(scenario)
+}
+
+/// Returns [`Settings::checks_all_running`] for a file that does not have it. It holds where Raft repeats an edited run.
+fn implies_all_running(settings: &Settings) -> bool {
+    settings.runs_to_harm && settings.rules == Rules::default() && settings.features == Features::NONE
 }
 
 /// Checks that an edited run has only what its checks can judge. Links without any delay would let an edit stop the time.

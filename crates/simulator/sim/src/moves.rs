@@ -64,6 +64,10 @@ pub enum Move {
     Retry(u16, NodeId),
     /// A node is asked to make these nodes the only members, all of them voters. Node 1 has the lowest bit.
     SetVoters(NodeId, u16),
+    /// A node crashes in the middle of its unfinished writes, so its disk keeps their first three quarters. It stays down.
+    Tear(NodeId),
+    /// A node crashes, and a bit flips in the middle of its log. It stays down. A log of less than 4 kB is not damaged.
+    FlipBit(NodeId),
 }
 
 /// What a client asks of the first queue in a [`Move::Call`].
@@ -103,6 +107,8 @@ impl Move {
             | Move::Restart(node)
             | Move::Crash(node)
             | Move::Wipe(node)
+            | Move::Tear(node)
+            | Move::FlipBit(node)
             | Move::Call(_, node, _)
             | Move::Retry(_, node)
             | Move::SetVoters(node, _)

@@ -90,7 +90,7 @@ impl Scenario {
     }
 
     /// Reports whether the nodes run without a rule, from the start or at the end.
-    pub(crate) fn is_ablated(&self) -> bool {
+    pub fn is_ablated(&self) -> bool {
         self.settings.rules != Rules::default() || self.last_rules() != Rules::default()
     }
 

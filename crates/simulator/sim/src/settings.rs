@@ -128,6 +128,9 @@ pub struct Settings {
     /// to agree, either. That shortens the run of a stall that is already known. In any other run, it can take slow for stuck.
     #[serde(skip)]
     pub timeouts_spared: u8,
+    /// Whether the check of liveness is about all running nodes, and not about a drawn majority. In an edited run, it always is.
+    #[serde(skip)]
+    pub checks_all_running: bool,
 }
 
 /// How founders boot, and what keeps their histories apart.
@@ -262,6 +265,7 @@ impl Settings {
             revision: Revision::default(),
             edits: Edits::default(),
             runs_to_harm: false,
+            checks_all_running: false,
             timeouts_spared: 0,
         }
     }
@@ -290,10 +294,20 @@ impl Settings {
         u64::from(COMMITS_WITHIN.saturating_sub(self.timeouts_spared))
     }
 
-    /// Reports whether the check of liveness is about all running nodes, and not about a drawn majority. That holds for an edited run, and
-    /// for the same run with Raft's lines.
+    /// Reports whether the check of liveness is about all running nodes.
     pub(crate) fn needs_running_majority(&self) -> bool {
-        !self.edits.is_empty() || self.runs_to_harm && self.rules == Rules::default() && self.features == Features::NONE
+        self.checks_all_running || !self.edits.is_empty()
+    }
+
+    /// Reports whether only harm and stalls end the run.
+    pub fn is_about_harm(&self) -> bool {
+        self.runs_to_harm || !self.edits.is_empty()
+    }
+
+    /// Gives the nodes Raft's own lines, and keeps the checks of the edited run.
+    pub fn remove_edits(&mut self) {
+        (self.runs_to_harm, self.checks_all_running) = (self.is_about_harm(), self.needs_running_majority());
+        self.edits = Edits::default();
     }
 
     /// Returns the number of nodes that found the cluster.

@@ -118,7 +118,11 @@ pub fn violation_text(guarantee: Guarantee, node: Option<NodeId>, rival: Option<
             return format!("Wrong step: {node} does not keep its vote for the whole term.");
         }
         (Guarantee::CommitsInTime, _) => {
-            return "Stuck: a majority runs and is connected, but no write gets through.".to_owned();
+            return "Stuck: a majority runs and is connected, but no leader confirms the simulator’s test write."
+                .to_owned();
+        }
+        (Guarantee::Converges, _) => {
+            return "Stuck: all faults have ended, but the cluster does not finish its work.".to_owned();
         }
         _ => {}
     }

@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 use node::codec::decode;
 use page::state::rules::verdict::VerdictClaim;
 use page_protocol::{ConfirmableAction, ExportKind, Request, ToRecorder};
-use raft_core::{Edits, Features, Instant, Line, NodeId};
+use raft_core::{Edits, Features, Instant, Line, NodeId, Rule};
 use sim::{FaultKinds, Scenario, ScenarioOptions};
 use story::cards::RuleUse;
 use story::edited::OfEdit;
@@ -31,7 +31,7 @@ use crate::tab::Tab;
 use crate::told_runs::{look_at, text};
 
 /// Edits with harm, and then edits with a stall.
-const CASES: [&str; 7] = [
+const CASES: [&str; 8] = [
     "copies_needed = 1",
     "is_up_to_date = their_term >= our_term",
     "match_index = our_index",
@@ -39,11 +39,14 @@ const CASES: [&str; 7] = [
     "is_up_to_date = their_term > our_term || their_term == our_term && their_index > our_index",
     "may_commit = oldest_term == our_term",
     "copies_needed = (voters / 2).max(1); votes_needed = voters + 1 - (voters / 2).max(1)",
+    "election_timeout = shortest",
 ];
 /// The most sentences in the story of a stall.
 const STALL_SENTENCES_MAX: usize = 30;
 /// The same for each case with harm. The third needs several clients.
 const HARM_SENTENCES_MAX: [usize; 3] = [25, 25, 40];
+/// The same for a switch.
+const SWITCH_SENTENCES_MAX: usize = 35;
 
 /// For each case, the run with its harm, or with the first stall that the search finds.
 static FOUND: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
@@ -182,6 +185,56 @@ fn the_runs_that_the_search_finds_are_told_truly_up_to_their_harm_or_stall() {
             assert!(matches!(last, Claim::Violated { guarantee, .. } if *guarantee == Guarantee::CommitsInTime));
             assert!(sentences(&told).count() <= STALL_SENTENCES_MAX, "{edit}");
         }
+    }
+    findings.conclude(&[]);
+}
+
+#[test]
+fn equal_timeouts_are_said_to_split_the_votes() {
+    let (_, told) = told_run(&FOUND[7]);
+    let splits = |it: &story::Sentence| matches!(it.claim, Claim::Edited(OfEdit::VotesSplit { .. }));
+    assert!(sentences(&told).any(splits), "{}", text(&told));
+}
+
+/// Returns the run of a switch's harm, or of its first stall.
+fn found_without(rule: Rule) -> Scenario {
+    let mut stall = None;
+    let verdict = recorder::verdict_without(rule, |effort| {
+        stall = effort.stall.map(|stall| stall.finding.scenario.clone());
+        stall.is_none()
+    });
+    let found = verdict.and_then(|verdict| Some(verdict.finding()?.scenario.clone()));
+    found.or(stall).expect(rule.name())
+}
+
+#[test]
+fn the_story_of_a_switch_is_short_and_true_and_tells_its_cause() {
+    let mut findings = Findings::default();
+    for (rule, cause) in [
+        (Rule::NoOpOnElection, "“qsize” has no answer"),
+        (Rule::TransferHasDeadline, "to take over as leader"),
+        (Rule::CatchUpBeforeVoting, "the 3 new voters"),
+        (Rule::RemovedLeaderStepsDown, "still leads, although its removal"),
+        (Rule::KeepLastVoter, "leaves no voter"),
+        (Rule::HardStateInOneRecord, "Only the first part"),
+        // Its log is longer than the part that the page gets in the past.
+        (Rule::ApplyBeforeRead, "qsize"),
+        (Rule::RefuseDamagedLog, "a bit flips"),
+        (Rule::CommitBeforeChange, "changed the members before"),
+        (Rule::ConfigurationFollowsTruncation, "Wrong step"),
+    ] {
+        findings.place.0 = rule.name().to_owned();
+        let scenario = found_without(rule);
+        let (mut tab, told) = told_run(&scenario);
+        println!("{}:\n{}", rule.name(), text(&told));
+        let mut replay = Replay::of(&tab.recorder.recording);
+        replay.follow_scenario(&scenario, &tab.recorder.recording);
+        for sentence in sentences(&told) {
+            look_at(&mut tab, sentence.at);
+            replay.judge_told(tab.cluster(), &told, &tab.panel.verdict, &mut findings);
+        }
+        assert!(text(&told).contains(cause), "{}", text(&told));
+        assert!(sentences(&told).count() <= SWITCH_SENTENCES_MAX, "{}", text(&told));
     }
     findings.conclude(&[]);
 }

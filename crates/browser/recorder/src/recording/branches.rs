@@ -179,9 +179,8 @@ impl Recording {
     pub(super) fn branch_at(&mut self, id: RunId, at: Instant) -> Option<RunId> {
         let parent = self.runs.get(&id)?;
         let mut run = self.new_branch(parent, at, at.0 ^ (u64::from(self.next_run) << 48));
-        if self.run_at(parent, at).has_timers_by_hand(at) {
-            // Otherwise the person would wait a minute for each election.
-            run.act_as(Author::Page, &UserAction::SetTiming(raft_core::Timing::default()));
+        if let Some(action) = self.run_at(parent, at).first_action(at) {
+            run.act_as(Author::Page, &action);
         }
         self.add_branch(run).map_err(|why| self.notify(why)).ok()
     }

@@ -355,8 +355,9 @@ impl Recording {
             (first..=until).contains(at) && asked.is_none_or(|began| *at < began) && !is_closing
         });
         story::harm::tell(&mut episodes, findings);
-        if run.is_edited() {
-            let mut statements = run.edit_statements();
+        let mut statements = run.damage_statements();
+        if run.is_edited() || !statements.is_empty() {
+            statements.extend(run.is_edited().then(|| run.edit_statements()).into_iter().flatten());
             statements.retain(|(at, _)| (first..=until).contains(at) && asked.is_none_or(|began| *at < began));
             story::edited_episodes::tell(&mut episodes, statements);
         }

@@ -1,11 +1,11 @@
 //! The one way in which a branch, a what-if or a future of a search continues from an instant.
 
 use netem::LinkSettings;
-use raft_core::Instant;
+use raft_core::{Instant, Timing};
 use serde::{Deserialize, Serialize};
 use sim::World;
 use trace::tape::{InFlightFrame, Tape};
-use trace::{CallNumber, InProgress, SimulatedFault};
+use trace::{CallNumber, InProgress, SimulatedFault, UserAction};
 
 use super::{CHECKED_ON_TAPE, Run};
 
@@ -44,7 +44,13 @@ impl Run {
         )
     }
 
-    /// Returns that continuation with the messages and calls that were known at an earlier time.
+    /// Returns the action with which a person's branch or a future begins at an instant. After the steps of a search, it restores
+    /// ordinary timers: otherwise each election would take a minute.
+    pub(crate) fn first_action(&self, at: Instant) -> Option<UserAction> {
+        (self.has_timers_by_hand(at)).then(|| UserAction::SetTiming(Timing::default()))
+    }
+
+    /// Returns a continuation with the messages and calls that were known at an earlier time.
     pub(super) fn continuation_with(
         &self,
         at: Instant,

@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use page_protocol::{RunId, Verdict};
 use raft_core::{Instant, NodeId};
 use sim::{Move, Scenario};
+use story::edited::OfEdit;
 use timeline::EventIndex;
 use trace::RunEventKind;
 use trace::tape::TAPE_BYTES_MAX;
@@ -55,7 +56,7 @@ impl Run {
             async |segments, sent, progress| {
                 let calls = of_clients.take();
                 // Other scenarios can begin a new history, in which earlier answers do not count.
-                if is_about_harm(&scenario) {
+                if scenario.settings.is_about_harm() {
                     calls.iter().for_each(|event| run.evidence.note_call(event));
                 }
                 for (at, what) in ExternalEvent::merged(calls, sent) {
@@ -88,15 +89,26 @@ impl Run {
     }
 
     /// Reports whether it is a scenario about harm in which a search sets each timer by hand at this instant.
-    pub(crate) fn has_timers_by_hand(&self, at: Instant) -> bool {
+    pub(super) fn has_timers_by_hand(&self, at: Instant) -> bool {
         let moves = self
             .scenario
             .as_ref()
-            .filter(|it| is_about_harm(it))
+            .filter(|it| it.settings.is_about_harm())
             .map(|it| &it.moves);
         moves
             .and_then(|moves| moves.first())
             .is_some_and(|(first, _)| *first <= at)
+    }
+
+    /// Returns the statements about the disks that the moves of its scenario damage.
+    pub(crate) fn damage_statements(&self) -> Vec<(Instant, OfEdit)> {
+        let moves = self.scenario.iter().flat_map(|scenario| &scenario.moves);
+        let statement = |&(at, next): &(Instant, Move)| match next {
+            Move::Tear(node) => Some((at, OfEdit::Torn { node })),
+            Move::FlipBit(node) => Some((at, OfEdit::Flipped { node })),
+            _ => None,
+        };
+        moves.filter_map(statement).collect()
     }
 
     /// Reports whether it is a scenario whose single moves include calls of clients.
@@ -104,9 +116,4 @@ impl Run {
         let mut moves = self.scenario.iter().flat_map(|scenario| &scenario.moves);
         moves.any(|(_, next)| matches!(next, Move::Call(..)))
     }
-}
-
-/// Reports whether a scenario goes on after a wrong step, up to harm.
-fn is_about_harm(scenario: &Scenario) -> bool {
-    scenario.settings.runs_to_harm || !scenario.settings.edits.is_empty()
 }

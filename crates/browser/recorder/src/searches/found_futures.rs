@@ -59,6 +59,7 @@ fn future_start(recording: &Recording, goal: &str) -> Result<FutureStart, String
             hash: cluster.hash(),
             from: run.continuation(at),
         },
+        first_action: run.first_action(at),
         members: tape.members_at(at),
         segments,
         answered: if goal.needs_earlier_writes {

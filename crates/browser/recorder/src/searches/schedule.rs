@@ -9,7 +9,7 @@ use std::rc::Rc;
 use node::protocol::Request;
 use node::{Node, NodeInput, Step};
 use page_protocol::RunId;
-use raft_core::{Duration, Edits, Instant, NodeId, Options, Rule, Rules};
+use raft_core::{Duration, Instant, NodeId, Options, Rule, Rules};
 use sim::{Move, Scenario};
 use trace::tape::{InFlightFrame, NodeSegment, Origin, TapeSegment};
 use trace::{ClientEvent, InProgress, SimulatedFault, UserAction};
@@ -122,9 +122,7 @@ pub(super) fn repeat(
     let (scenario, mut first) = match start {
         Start::Scenario(name, mut scenario) => {
             scenario.settings.rules = restore(scenario.settings.rules);
-            // It keeps the checks of the edited run, and the nodes that must commit in the end.
-            scenario.settings.runs_to_harm |= !scenario.settings.edits.is_empty();
-            scenario.settings.edits = Edits::default();
+            scenario.settings.remove_edits();
             for (_, next) in &mut scenario.moves {
                 if let Move::TakeOver(rules, _) = next {
                     *rules = restore(*rules);

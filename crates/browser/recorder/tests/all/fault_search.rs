@@ -208,6 +208,18 @@ fn without_a_rule_the_violation_is_found() {
     }
 }
 
+/// The steps of a search set each timer to a minute.
+#[test]
+fn a_future_inside_a_found_run_has_ordinary_timers() {
+    let verdict = recorder::verdict_without(Rule::CompareLogsBeforeVoting, |_| true).unwrap();
+    let mut page = Page::new(3, 0);
+    page.open("run", sim::file::write(&verdict.finding().unwrap().scenario).unwrap());
+    page.look(100_000);
+    let found = find(&mut page, TWO_LEAD, ALL);
+    open(&mut page, &found);
+    assert!(holds(&mut page, TWO_LEAD));
+}
+
 #[test]
 fn a_wrong_sentence_and_a_deleted_start_are_explained() {
     let mut page = calm(Rules::default());

@@ -16,16 +16,15 @@ const STUCK: [Rule; 5] = [
     Rule::RemovedLeaderStepsDown,
     Rule::KeepLastVoter,
 ];
-/// The switches without a known harm or stall. All others do harm.
-const ONLY_WRONG_STEP: [Rule; 8] = [
+/// The switches that only cost time. All others do harm.
+const ONLY_WRONG_STEP: [Rule; 4] = [
+    // The leader sends entries again that the follower has.
     Rule::MatchIndexNeverFalls,
+    // The next append overwrites the kept entries, and their node cannot win with them.
     Rule::DropLogBehindSnapshot,
-    Rule::HardStateInOneRecord,
-    Rule::RefuseDamagedLog,
+    // These two let a node depose a working leader, as in Raft without pre-votes.
     Rule::PreVoteKeepsTerm,
     Rule::NoVoteWhileLed,
-    Rule::CommitBeforeChange,
-    Rule::ConfigurationFollowsTruncation,
 ];
 
 /// Saves a run, checks that the simulator repeats it, and returns what the page finds in the file.
@@ -109,6 +108,10 @@ fn a_switch_of_logs_disks_reads_retries_members_or_wipes_runs_on_to_its_harm() {
         DeduplicateInMachine,
         LearnersDoNotCount,
         CatchUpAfterWipe,
+        HardStateInOneRecord,
+        RefuseDamagedLog,
+        CommitBeforeChange,
+        ConfigurationFollowsTruncation,
     ]
     .into_iter()
     .for_each(check_switch);

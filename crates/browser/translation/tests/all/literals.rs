@@ -18,6 +18,7 @@ const SHOWN: [&str; 27] = [
     "simulator/guarantee/src",
     "simulator/explore/src/path.rs",
     "simulator/edits/src/positions.rs",
+    "simulator/edits/src/known_stalls.rs",
     "simulator/edits/src/situations.rs",
     "simulator/edits/src/stalls.rs",
     "simulator/edits/src/states.rs",

@@ -81,6 +81,7 @@ pub(super) fn run_of(scenario: &Scenario, lasts: Duration, seed: u64) -> sim::Sc
             founders_stand: false,
             checks_liveness: false,
             runs_to_harm: false,
+            checks_all_running: false,
             timeouts_spared: 0,
             revision: raft_core::Revision::default(),
             edits: Default::default(),

@@ -117,8 +117,11 @@ fn a_run_gets_the_oldest_file_that_can_hold_it_and_an_edited_one_has_no_extensio
     assert_eq!((version(&plain), version(&edited)), (7, 12));
     let mut with_ending = plain.clone();
     (with_ending.settings.runs_to_harm, with_ending.settings.timeouts_spared) = (true, 26);
-    assert_eq!(version(&with_ending), 13);
-    assert_eq!(file::read(&file::write(&with_ending).unwrap()), Ok(with_ending));
+    for (checks_all_running, expected) in [(true, 13), (false, 14)] {
+        with_ending.settings.checks_all_running = checks_all_running;
+        assert_eq!(version(&with_ending), expected);
+        assert_eq!(file::read(&file::write(&with_ending).unwrap()).unwrap(), with_ending);
+    }
     edited.settings.features = Features::default();
     assert!(matches!(
         file::read(&file::write(&edited).unwrap()),

@@ -183,7 +183,7 @@ impl World<'_> {
         self.member(id).map_or(Ok(()), |position| self.input(position, input))
     }
 
-    fn lose_power(&mut self, id: NodeId, tail: UnflushedTail) {
+    pub(super) fn lose_power(&mut self, id: NodeId, tail: UnflushedTail) {
         if self.member(id).is_some_and(|position| self.crash(position, tail)) {
             self.fault_by_hand(format!("pause {}", id.0), None);
             self.fault_by_hand(format!("crash {}", id.0), Some(format!("{id} crashed")));

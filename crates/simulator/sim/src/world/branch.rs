@@ -209,6 +209,7 @@ fn settings(seed: u64, nodes: u8, node: Option<&Node>) -> Settings {
         revision: Revision::default(),
         edits: node.map(|node| node.core().edits().clone()).unwrap_or_default(),
         runs_to_harm: false,
+        checks_all_running: false,
         timeouts_spared: 0,
     }
 }

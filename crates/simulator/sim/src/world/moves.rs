@@ -14,7 +14,8 @@ use trace::UserAction;
 
 use super::{DIRECT_NUMBER, World, position};
 use crate::check::Violation;
-use crate::fault::bit_of;
+use crate::disk::UnflushedTail;
+use crate::fault::{FaultSpec, bit_of};
 use crate::moves::{Move, SLOW_TIMING};
 
 /// The network after a [`Move::TakeOver`]: it holds every message until a move delivers it.
@@ -120,11 +121,16 @@ impl World<'_> {
                 .min(append.entries.len() as u64);
             append.entries.truncate(count as usize);
             bytes = codec::encode(&envelope);
-            for text in [Some(format!("{to} gets an append only up to entry {last}")), None] {
-                self.fault_by_hand("part".to_owned(), text);
-            }
+            self.note_once("part", format!("{to} gets an append only up to entry {last}"));
         }
         self.input(position(to), NodeInput::Arrive { from, bytes })
+    }
+
+    /// Reports a fault that takes no time.
+    fn note_once(&mut self, key: &str, text: String) {
+        for text in [Some(text), None] {
+            self.fault_by_hand(key.to_owned(), text);
+        }
     }
 
     fn carry_out_move(&mut self, next: Move, later: &[(Instant, Move)]) -> Result<(), Violation> {
@@ -136,6 +142,18 @@ impl World<'_> {
             Move::DeliverPart { from, to, number, last } => self.deliver_held((from, to), number, Some(last)),
             Move::Flush(node) => self.finish_oldest_flush(node).map(drop),
             Move::Crash(node) => self.act(&UserAction::Crash(node)),
+            Move::Tear(node) => {
+                self.note_once("tear", format!("{node} crashes in the middle of a write"));
+                self.lose_power(node, UnflushedTail::Torn { per_mille: 750 });
+                Ok(())
+            }
+            Move::FlipBit(node) => {
+                let (per_mille, bit) = (500, 0);
+                if self.slots[position(node)].disk.flip_acknowledged(per_mille, bit) {
+                    self.note_once("flip", FaultSpec::FlipAcknowledged { node, per_mille, bit }.to_string());
+                }
+                self.act(&UserAction::Crash(node))
+            }
             Move::Restart(node) => {
                 self.act(&UserAction::Crash(node))?;
                 self.act(&UserAction::Start(node))

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use node::protocol::{AdminRequest, Request, RequestId};
 use node::record::Step;
 use node::{Epoch, Node, NodeInput};
 use raft_core::{Duration, Instant, NodeId};
@@ -115,7 +116,7 @@ impl Run {
 
     /// Returns the signs in the order of time. The first states are signs at `from`.
     fn signs(&self, from: Instant, until: Instant) -> Vec<(Instant, Sign)> {
-        let (mut signs, mut instants) = (Vec::new(), BTreeSet::from([from]));
+        let (mut signs, mut instants, mut requests) = (Vec::new(), BTreeSet::from([from]), Vec::new());
         for NodeSegment { node: id, segment, .. } in self.checked_run.tape.reader(from, until) {
             match segment {
                 TapeSegment::Began {
@@ -129,6 +130,7 @@ impl Run {
                 TapeSegment::Steps(steps) => {
                     instants.extend(steps.iter().filter_map(Step::at).filter(|_| self.scenario.is_some()));
                     signs.extend(steps.iter().filter_map(|step| sign_of_step(id, step)));
+                    requests.extend(steps.iter().filter_map(request_of_step).filter(|_| self.lacks_rule()));
                 }
                 TapeSegment::Began { .. } | TapeSegment::Down { .. } => {}
             }
@@ -154,6 +156,10 @@ impl Run {
                 }
             }
         }
+        // A scenario repeats its request until a leader answers it.
+        requests.sort_by_key(|(at, id, _)| (id.0, *at));
+        requests.dedup_by_key(|(_, id, _)| *id);
+        signs.extend((requests.into_iter()).map(|(at, _, request)| (at, Sign::Act(ToldAct::Admin(request)))));
         signs.extend(
             self.requests
                 .iter()
@@ -161,6 +167,25 @@ impl Run {
         );
         signs.sort_by_key(|(at, sign)| (*at, matches!(sign, Sign::Inbound(..) | Sign::Act(ToldAct::Link { .. }))));
         signs
+    }
+
+    /// Reports whether it is a scenario that shows what a rule is for. Other scenarios have too many requests to tell each.
+    fn lacks_rule(&self) -> bool {
+        (self.scenario.as_ref()).is_some_and(|scenario| scenario.is_ablated())
+    }
+}
+
+/// Returns the request about the members or the leader that a node gets in a step.
+fn request_of_step(step: &Step) -> Option<(Instant, RequestId, AdminRequest)> {
+    match step {
+        Step::Take(
+            at,
+            NodeInput::Request {
+                request,
+                body: Request::Admin(body),
+            },
+        ) => Some((*at, *request, AdminRequest::clone(body))),
+        _ => None,
     }
 }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sim::World;
 use sim::check::KnownCommit;
 use trace::tape::{TAPE_BYTES_MAX, Tape, TapeSegment};
-use trace::{CallNumber, RunEvent, RunEventKind};
+use trace::{CallNumber, RunEvent, RunEventKind, UserAction};
 
 use crate::run::Continuation;
 
@@ -25,6 +25,8 @@ pub(crate) struct Fork {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Start {
     pub(crate) fork: Fork,
+    /// What every future does first.
+    pub(crate) first_action: Option<UserAction>,
     pub(crate) members: Vec<NodeId>,
     /// The state or the disk of each member, with the number of its boot.
     pub(crate) segments: Vec<(NodeId, u32, TapeSegment)>,

@@ -95,6 +95,9 @@ impl<'a> Trial<'a> {
         trial.finish_instant();
         trial.collect_segments();
         trial.look();
+        if let Some(action) = &ground.start.first_action {
+            trial.carry_out([action.clone()]);
+        }
         trial
     }
 

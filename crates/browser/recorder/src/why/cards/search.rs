@@ -224,7 +224,8 @@ impl Search<'_> {
             | C::Abandoned { .. }
             | C::Unseen
             | C::Found(_)
-            | C::Edited(OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. })
+            | C::Edited(OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } | OfEdit::VotesSplit { .. })
+            | C::Edited(OfEdit::Torn { .. } | OfEdit::Flipped { .. })
             | C::Violated { .. } => None,
         }
     }

@@ -120,7 +120,7 @@ fn solution(actions: u32, base64: String) -> impl IntoView {
         <p class="score">
             <span>{format!("Your best: {actions}")}</span>
             <button data-do="best-run" on:click=act(move || send(Command::OpenRun(ToRecorder::OpenLink(base64.clone()))))>"Open run"</button>
-            <button data-do="best-link" on:click=act(move || copy_link(link.clone()))>"Copy link"</button>
+            <button data-do="best-link" on:click=act(move || copy_link(link.clone()))>"Copy its link"</button>
         </p>
     }
 }

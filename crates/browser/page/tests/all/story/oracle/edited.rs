@@ -33,6 +33,15 @@ impl Oracle<'_> {
                 !self.any(|own| own.role == Role::Leader)
                     && self.truth.ids().any(|id| self.ever(id, |own| own.status.term == *term))
             }
+            OfEdit::VotesSplit { candidates, term } => {
+                let stands = |id: &NodeId| {
+                    self.is(*id, |own| {
+                        (own.role, own.term, own.voted_for) == (Role::Candidate, *term, Some(*id))
+                    })
+                };
+                self.truth.ids().filter(stands).count() == *candidates
+            }
+            OfEdit::Torn { node } | OfEdit::Flipped { node } => self.window(*node).any(|state| state.is_none()),
             // `edited_runs` holds its instant against the run of Raft.
             OfEdit::Decides { edit, arguments, .. } => {
                 self.diary.edits.all().contains(edit) && edit.decide(arguments) != edit.line().decide(arguments)
