@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 27] = [
+const SHOWN: [&str; 28] = [
     "browser/translation/src/link/warnings.rs",
     "browser/page-protocol/src",
     "browser/page/src",
