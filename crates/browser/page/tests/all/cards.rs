@@ -110,10 +110,14 @@ impl Review {
 
     fn rule(&mut self, rule: &RuleUse) {
         let fails = rule.checks.iter().any(|check| !check.holds);
-        self.require(fails == rule.is_refusal || !rule.rules_off.is_empty(), || {
+        // The card of an edited line shows that line beside Raft's, and says that the edit has overruled a check.
+        let is_changed = !rule.rules_off.is_empty() || !rule.edited_lines.is_empty();
+        self.require(fails == rule.is_refusal || is_changed, || {
             format!("the checks contradict {rule:?}")
         });
-        self.require(!rule.code.is_empty(), || format!("no code for {rule:?}"));
+        self.require(rule.code.len() + rule.edited_lines.len() > 0, || {
+            format!("no code for {rule:?}")
+        });
         for check in &rule.checks {
             self.require(check.values.is_empty() == check.question.is_empty(), || {
                 format!("{check:?} cannot be asked")
@@ -176,7 +180,7 @@ impl Review {
                 "commit-term" => value("term") != value("self.hard_state.term"),
                 _ => continue,
             };
-            self.require(refuses == rule.is_refusal || !rule.rules_off.is_empty(), || {
+            self.require(refuses == rule.is_refusal || is_changed, || {
                 format!("the code contradicts {rule:?}")
             });
         }

@@ -37,7 +37,7 @@ use stage::{Sight, Stage, isolation, kind, repair, split, start_all};
 const SECONDS: u32 = 6;
 
 /// The kinds of claims that the seeds cannot reach. Other tests have them: `Protects`, which needs a rule off, is in those of the dares.
-const NOT_DRAWN: [&str; 17] = [
+const NOT_DRAWN: [&str; 18] = [
     "LinkedOnly",
     "Mended",
     "Set",
@@ -55,6 +55,7 @@ const NOT_DRAWN: [&str; 17] = [
     "Found",
     "InLine",
     "Cancelled",
+    "Edited",
 ];
 /// No text may have one of these.
 const BANNED: [&str; 10] = [

@@ -54,7 +54,8 @@ impl StaleReads {
                     (missed.into_iter().filter(|(.., write)| concerns(write, read))).max_by_key(|(index, _, write)| {
                         (matches!(read, Read::Top { .. }) && write.pushes().is_none(), *index)
                     });
-                if let Some((index, write_id, write)) = creation.or(last) {
+                // The node may apply the creation in time, and still miss the last write.
+                for (index, write_id, write) in creation.into_iter().chain(last) {
                     self.waiting.drain(..self.waiting.len().saturating_sub(READS_MAX - 1));
                     self.waiting.push(EndangeredRead {
                         node: id,
@@ -67,19 +68,15 @@ impl StaleReads {
                 }
             }
             NodeEvent::Replied { request, reply } => {
-                if let Some(position) = self
+                let reads = self
                     .waiting
-                    .iter()
-                    .position(|it| (it.node, it.request) == (id, *request))
-                {
-                    let read = self.waiting.remove(position);
-                    if cluster
+                    .extract_if(.., |it| (it.node, it.request) == (id, *request));
+                let is_missed = |read: &EndangeredRead| {
+                    cluster
                         .node(id)
                         .is_some_and(|node| !has_applied(node, read.index, read.id))
-                    {
-                        self.answered.push((read, *reply));
-                    }
-                }
+                };
+                self.answered.extend(reads.filter(is_missed).map(|read| (read, *reply)));
             }
             _ => {}
         }

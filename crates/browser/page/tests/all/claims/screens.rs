@@ -38,7 +38,7 @@ impl Screens {
     pub(super) fn set_disk(&mut self, id: NodeId, starts_as: Option<Node>) {
         self.make_room(id);
         match &starts_as {
-            Some(node) => self.live.set_rules(node.rules()),
+            Some(node) => follow_rules(&mut self.live, node),
             None => self.live.forget(id),
         }
         self.disks.insert(id, starts_as);
@@ -95,7 +95,7 @@ impl Screens {
             }
             if is_new {
                 let cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
-                self.live.set_rules(node.rules());
+                follow_rules(&mut self.live, node);
                 self.live
                     .set(id, |known| (known.paused, known.cut) = (node.is_paused(), cut));
             }
@@ -139,7 +139,7 @@ impl Screens {
             .copied()
             .or_else(|| self.disks.values().flatten().next())
         {
-            past.set_rules(node.rules());
+            follow_rules(&mut past, node);
         }
         past
     }
@@ -173,4 +173,10 @@ fn with_messages_only(id: NodeId, running: Option<&Node>) -> ShownNode {
         arriving: running.map_or(Vec::new(), |node| node.arriving().collect()),
         ..ShownNode::unknown(id)
     }
+}
+
+/// Tells a screen the rules and edits of a node, as the recorder does.
+fn follow_rules(screen: &mut Cluster, node: &Node) {
+    screen.set_rules(node.rules());
+    screen.set_edits(node.core().edits());
 }
