@@ -3,7 +3,7 @@
 //! Raft itself elects the first leader and confirms an item. The change comes only then, so each one has the same healthy start. The
 //! texts promise no win, because nobody has looked for one with the moves of a dare.
 
-use page_protocol::{ChangeOfRaft, OwnDare};
+use page_protocol::{ChangeOfRaft, DareMeans, OwnDare};
 use raft_core::{COMPACT_AFTER_ENTRIES, Features, Line, Source, Timing};
 use sim::Scenario;
 
@@ -40,11 +40,14 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
     if !dare.is_stuck {
         change.push(format!("do: slow the disk of node {nodes} to {SLOW_DISK_MS} ms"));
     }
-    let goal = if dare.is_stuck {
+    let means = dare.change.dare_means().unwrap_or(DareMeans::Ordinary);
+    let mut goal = if dare.is_stuck {
         Goal::stall(stall_seconds(&dare.change))
     } else {
         Goal::harm(nodes)
     };
+    let (extensions, allowed, hints) = extras(means);
+    goal.hints = hints.unwrap_or(goal.hints);
     let task = [
         "Raft has elected Node 1 and confirmed 42. From now on, the nodes run with the change.",
         &goal.task,
@@ -59,6 +62,8 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
         ("$title", translate("Try it yourself")),
         ("$nodes", nodes.to_string()),
         ("$snapshots", snapshots.to_string()),
+        ("$extensions", extensions.to_owned()),
+        ("$allowed", allowed.to_owned()),
         ("$heading", translate(&heading)),
         ("$change", change.join("\n")),
         ("$task", task.map(translate).join(" ")),
@@ -76,6 +81,44 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
     values
         .iter()
         .fold(TEMPLATE.to_owned(), |file, (name, value)| file.replace(name, value))
+}
+
+/// Returns the extensions, the further moves and the hints of a dare that needs these means.
+fn extras(means: DareMeans) -> (&'static str, &'static str, Option<[&'static str; 2]>) {
+    const ON_CARD: &str = "The card of a node, behind its ⋯, has the moves that this rule is about.";
+    let (extensions, allowed, hints) = match means {
+        DareMeans::Ordinary => return ("none", "", None),
+        DareMeans::Read => (
+            "none",
+            "",
+            [
+                "A new leader answers no read before it has committed an entry of its own term.",
+                "Crash the leader, let another node win, and ask for the size. Do not push.",
+            ],
+        ),
+        DareMeans::Transfer => (
+            "none",
+            ", transfer",
+            [ON_CARD, "Cut a follower off, make it leader, and then push."],
+        ),
+        DareMeans::Members => (
+            "change_members",
+            ", members",
+            [
+                ON_CARD,
+                "Change the members, also while some nodes are down or cut off. Then push.",
+            ],
+        ),
+        DareMeans::Wipe => (
+            "change_members, rejoin_as_learner",
+            ", wipe",
+            [
+                ON_CARD,
+                "Let a bare majority confirm an item. Wipe one of its disks, and crash the other nodes that have the item.",
+            ],
+        ),
+    };
+    (extensions, allowed, Some(hints))
 }
 
 /// What wins a dare, in English and as a condition.
@@ -103,7 +146,9 @@ impl Goal {
 
     fn stall(seconds: u64) -> Goal {
         Goal {
-            task: format!("Make a push wait for {seconds} s, although a majority on your side runs and is connected."),
+            task: format!(
+                "Make a request wait for {seconds} s, although a majority on your side runs and is connected."
+            ),
             question: "Your move. Can you stall a majority?",
             condition: format!("the client waits for a connected majority for {} ms", seconds * 1_000),
             hints: [

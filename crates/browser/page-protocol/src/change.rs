@@ -90,3 +90,42 @@ pub struct VerdictProgress {
     /// The part of all work that is done. Harm ends the work early.
     pub percent: u8,
 }
+
+/// What a dare needs to show the effect of a change, beside crashes, cuts, timers and pushes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DareMeans {
+    /// Nothing.
+    Ordinary,
+    /// A read that no write follows.
+    Read,
+    /// A handover of the leadership.
+    Transfer,
+    /// A change of the members.
+    Members,
+    /// A wiped disk.
+    Wipe,
+}
+
+impl ChangeOfRaft {
+    /// Returns what its dare needs, or `None` if no moves of a person can reach the goal of a dare.
+    pub fn dare_means(&self) -> Option<DareMeans> {
+        use Rule::*;
+        let ChangeOfRaft::Without(rule) = *self else {
+            return Some(DareMeans::Ordinary);
+        };
+        Some(match rule {
+            // These need a damaged disk, or a rollback.
+            HardStateInOneRecord | RewriteAfterFailedFlush | BelieveOnlyPlausibleCounts | RefuseDamagedLog => {
+                return None;
+            }
+            RefuseOtherEpoch | SessionCarriesNonce => return None,
+            // The first two stall by leaving no majority of the voters. A removed leader still serves a person beside it.
+            CatchUpBeforeVoting | KeepLastVoter | RemovedLeaderStepsDown => return None,
+            NoOpOnElection => DareMeans::Read,
+            TransferHasDeadline => DareMeans::Transfer,
+            CatchUpAfterWipe => DareMeans::Wipe,
+            _ if (CommitByBothMajorities..=KeepLastVoter).contains(&rule) => DareMeans::Members,
+            _ => DareMeans::Ordinary,
+        })
+    }
+}

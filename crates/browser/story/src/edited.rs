@@ -38,6 +38,14 @@ pub enum OfEdit {
     Torn { node: NodeId },
     /// The node has just crashed, and a bit of its log has flipped.
     Flipped { node: NodeId },
+    /// From now on, a flush of the node fails.
+    FlushFails { node: NodeId },
+    /// From now on, its disk stores less than it is given.
+    StoresLess { node: NodeId },
+    /// From now on, none of its flushes ends.
+    FlushHangs { node: NodeId },
+    /// The disks go back to an earlier instant, except that of this node.
+    RolledBack { except: Option<NodeId> },
     /// Since the sentence before, so many further elections were won, and no action has come.
     GoesOnSo { elections: usize },
     /// No node leads at the end of a stall, and this is the highest term.
@@ -77,7 +85,10 @@ impl OfEdit {
             node,
             edit: edit.clone(),
         }];
-        if situation(node, edit.line(), &first.arguments).is_some() {
+        // The picture shows the number of voters, so only an edit that is too long to quote needs it in words.
+        let is_plain = matches!(edit.line(), Line::VotesNeeded | Line::CopiesNeeded)
+            && with_values(edit, &first.arguments).len() <= QUOTED_MAX;
+        if !is_plain && situation(node, edit.line(), &first.arguments).is_some() {
             let (edit, arguments) = values();
             all.push(OfEdit::Sees { node, edit, arguments });
         }
@@ -104,9 +115,13 @@ impl OfEdit {
             | OfEdit::Sees { node, .. }
             | OfEdit::Decides { node, .. }
             | OfEdit::Guards { node, .. }
+            | OfEdit::FlushFails { node }
+            | OfEdit::StoresLess { node }
+            | OfEdit::FlushHangs { node }
             | OfEdit::Torn { node }
             | OfEdit::Flipped { node }
             | OfEdit::StopsLeading { node } => Some(node),
+            OfEdit::RolledBack { except } => except,
             OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } | OfEdit::VotesSplit { .. } => None,
         }
     }
@@ -136,6 +151,13 @@ impl fmt::Display for OfEdit {
             OfEdit::StopsLeading { node } => format!("{node} gets a message, and stops leading."),
             OfEdit::Torn { node } => format!("{node} was writing. Only the first part of that reaches its disk."),
             OfEdit::Flipped { node } => format!("On the disk of {node}, a bit flips in the middle of the log."),
+            OfEdit::FlushFails { node } => format!("The disk of {node} gets a fault: it fails to flush."),
+            OfEdit::StoresLess { node } => format!("The disk of {node} gets a fault: it stores less than it is given."),
+            OfEdit::FlushHangs { node } => format!("The disk of {node} gets a fault: its flushes do not end."),
+            OfEdit::RolledBack { except: None } => "The cluster is rolled back, and begins another history.".to_owned(),
+            OfEdit::RolledBack { except: Some(node) } => {
+                format!("The cluster is rolled back, but {node} keeps the data of the old history.")
+            }
             OfEdit::GoesOnSo { elections } => format!("It goes on like this, with {elections} more elections."),
         })
     }
@@ -152,6 +174,7 @@ fn situation(node: NodeId, line: Line, arguments: &[u64]) -> Option<String> {
         (L::StepsDown | L::ForgetsVote | L::CountsVote | L::ObeysLeader | L::CountsReply, [theirs, ours]) => {
             format!("The message is from term {theirs}, and {node} is in term {ours}.")
         }
+        (L::VotesNeeded | L::CopiesNeeded, [voters]) => format!("The cluster has {voters} voters."),
         (L::ElectionTimeout, [_, shortest, longest]) => {
             format!("Raft draws each timeout between {shortest} and {longest} ms.")
         }

@@ -227,7 +227,10 @@ impl Ending {
             }
             (was, Some(now)) if was != Some(now) => Some(format!("The run violates the guarantee “{}”.", now.name())),
             (Some(Guarantee::CommitsInTime), None) if other.is_judged => {
-                Some("With the rule, the cluster is not stuck.".to_owned())
+                Some("With the rule, the cluster is not stuck: the test write gets through.".to_owned())
+            }
+            (Some(Guarantee::Converges), None) if other.is_judged => {
+                Some("With the rule, the cluster finishes its work.".to_owned())
             }
             (Some(was), None) if other.is_judged => Some(format!("The guarantee “{}” holds.", was.name())),
             _ => None,
@@ -240,7 +243,7 @@ impl Ending {
             }
             (Some(_), None) => Some("No leader has a majority.".to_owned()),
             (None, Some((now, _))) => Some(format!(
-                "{now} leads. The episode itself ended before a leader had a majority."
+                "{now} leads. At the end of the episode itself, no leader had a majority."
             )),
             _ => None,
         };

@@ -115,7 +115,7 @@ fn try_situations(climb: &mut Climb<'_>, edits: &Edits) -> Result<(), End> {
             }
             let found = climb.reporting(|on| stall_in(&scenario, Way::Situations, on).map(|it| shortened(it, on)))?;
             if let Some(finding) = found {
-                let condition = situation.condition.to_owned();
+                let condition = situation.condition_with(scenario.settings.nodes);
                 climb.stall = Some(Stall { condition, finding });
                 return Ok(());
             }

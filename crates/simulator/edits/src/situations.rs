@@ -115,6 +115,15 @@ pub(crate) fn with_ordinary_timers(mut run: Scenario, seed: u64) -> Scenario {
 }
 
 impl Situation {
+    /// Returns its condition for a stall of so many nodes. It names them if a smaller cluster has had none.
+    pub(crate) fn condition_with(&self, nodes: u8) -> String {
+        let condition = self.condition;
+        match self.sizes[0] == nodes {
+            true => condition.to_owned(),
+            false => format!("{condition}, in a cluster of {nodes} nodes"),
+        }
+    }
+
     /// Returns its runs. If an edit makes the timeouts longer, everything happens that much later.
     pub(crate) fn runs(&self, edits: &Edits) -> impl Iterator<Item = Scenario> {
         let cases = self

@@ -52,7 +52,7 @@ pub struct Finding {
 /// A run in which a majority gets nothing done.
 #[derive(Clone, Debug)]
 pub struct Stall {
-    /// The end of the sentence "A majority gets nothing done …", such as "when one node is down". It is one of a few fixed texts.
+    /// The end of the sentence "A majority gets nothing done …", such as "when one node is down".
     pub condition: String,
     /// The run.
     pub finding: Finding,

@@ -2,8 +2,9 @@
 
 use lessons::{Attempt, Lesson, Turn, file_of_dare};
 use netem::LinkSettings;
+use node::protocol::AdminRequest;
 use page_protocol::{ChangeOfRaft, DarePosition, DareView, Harm, OwnDare};
-use raft_core::{Line, NodeId, Rule};
+use raft_core::{Change, Line, NodeId, Rule, Standing};
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -65,6 +66,10 @@ fn turn(click: &str, nodes: u8) -> Turn {
         "start" => each(UserAction::Start),
         "fire" => each(UserAction::FireTimer),
         "push" => call(format!("push 1 {}", ids[1].0)),
+        "size" => call("qsize 1".to_owned()),
+        "lead" => each(|id| UserAction::Admin(AdminRequest::TransferLeadership(Some(id)))),
+        "remove" => each(|id| UserAction::Admin(AdminRequest::ChangeMembers(Change::of(id, Standing::Outside)))),
+        "wipe" => each(UserAction::Wipe),
         "pop" => call("pop 1".to_owned()),
         "cut" => links(true, &|from, to| ids.contains(from) != ids.contains(to)),
         "deafen" => links(true, &|_, to| ids.contains(to)),
@@ -76,12 +81,16 @@ fn turn(click: &str, nodes: u8) -> Turn {
 /// Makes moves, of which the last must win. A reload then shows the same stop.
 #[track_caller]
 fn win(text: &str, nodes: u8, is_stuck: bool, clicks: &str) -> DareView {
-    let lesson = lesson(edited(text), nodes, is_stuck);
+    let switch = Rule::ALL.iter().find(|rule| rule.name() == text);
+    let change = switch.map_or_else(|| edited(text), |rule| ChangeOfRaft::Without(*rule));
+    let lesson = lesson(change, nodes, is_stuck);
     let new = || Attempt::new(&lesson, lesson.setup.seed).unwrap();
     let (mut attempt, mut restored) = (new(), new());
     for click in clicks.split(", ") {
         assert!(!attempt.is_won() && attempt.take(turn(click, nodes)), "{text}: {click}");
     }
+    let task = lesson.steps[0].task.as_ref().unwrap();
+    assert!(attempt.moves().iter().all(|(_, action)| task.allows(action)), "{text}");
     assert!(
         attempt.is_won() && view(&attempt).shows_win(),
         "{text}: {:?}",
@@ -160,6 +169,25 @@ fn ordinary_moves_stall_a_majority_even_if_the_edit_prevents_a_first_election() 
         let won = win(text, nodes, true, clicks);
         assert_eq!((won.harm, won.position), (None, Some(DarePosition::Stalled)), "{text}");
     }
+}
+
+#[test]
+fn the_dare_of_a_switch_has_the_moves_that_its_rule_is_about() {
+    for (switch, is_stuck, clicks) in [
+        ("no_op_on_election", true, "crash 1, fire 2, size 2"),
+        ("transfer_has_deadline", true, "cut 3, lead 3, push 1 7"),
+        (
+            "catch_up_after_wipe",
+            false,
+            "crash 2, push 1 7, crash 1, wipe 3, start 2 3, fire 2",
+        ),
+    ] {
+        win(switch, 3, is_stuck, clicks);
+    }
+    let lesson = lesson(ChangeOfRaft::Without(Rule::CommitByBothMajorities), 5, false);
+    let mut attempt = Attempt::new(&lesson, lesson.setup.seed).unwrap();
+    assert!(attempt.take(turn("remove 5", 5)));
+    assert!(lesson.steps[0].task.as_ref().unwrap().allows(&attempt.moves()[0].1));
 }
 
 #[test]

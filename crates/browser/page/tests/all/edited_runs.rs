@@ -218,7 +218,7 @@ fn the_story_of_a_switch_is_short_and_true_and_tells_its_cause() {
         (Rule::KeepLastVoter, "leaves no voter"),
         (Rule::HardStateInOneRecord, "Only the first part"),
         // Its log is longer than the part that the page gets in the past.
-        (Rule::ApplyBeforeRead, "qsize"),
+        (Rule::ApplyBeforeRead, "outdated copy"),
         (Rule::RefuseDamagedLog, "a bit flips"),
         (Rule::CommitBeforeChange, "changed the members before"),
         (Rule::ConfigurationFollowsTruncation, "Wrong step"),
@@ -237,6 +237,38 @@ fn the_story_of_a_switch_is_short_and_true_and_tells_its_cause() {
         assert!(sentences(&told).count() <= SWITCH_SENTENCES_MAX, "{}", text(&told));
     }
     findings.conclude(&[]);
+}
+
+#[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
+fn the_story_of_a_switch_about_disks_tells_each_of_their_faults() {
+    use sim::FaultSpec as F;
+    for rule in [
+        Rule::RewriteAfterFailedFlush,
+        Rule::BelieveOnlyPlausibleCounts,
+        Rule::RefuseOtherEpoch,
+    ] {
+        let scenario = found_without(rule);
+        let (_, told) = told_run(&scenario);
+        let is_planned = |statement: &OfEdit| {
+            scenario.faults.iter().any(|fault| match (statement, fault.what) {
+                (OfEdit::FlushFails { node: told }, F::FailedFlush { node })
+                | (OfEdit::StoresLess { node: told }, F::Miscount { node, .. }) => *told == node,
+                (OfEdit::RolledBack { except }, F::GoBack { stays_behind, .. }) => *except == stays_behind,
+                _ => false,
+            })
+        };
+        let statements = Vec::from_iter(sentences(&told).filter_map(|told| match &told.claim {
+            Claim::Edited(OfEdit::GoesOnSo { .. }) => None,
+            Claim::Edited(statement) => Some(statement),
+            _ => None,
+        }));
+        assert!(
+            !statements.is_empty() && statements.into_iter().all(is_planned),
+            "{}",
+            text(&told)
+        );
+    }
 }
 
 #[test]

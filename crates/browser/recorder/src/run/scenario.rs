@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use page_protocol::{RunId, Verdict};
 use raft_core::{Instant, NodeId};
-use sim::{Move, Scenario};
+use sim::{Fault, FaultSpec, Move, Scenario};
 use story::edited::OfEdit;
 use timeline::EventIndex;
 use trace::RunEventKind;
@@ -100,7 +100,7 @@ impl Run {
             .is_some_and(|(first, _)| *first <= at)
     }
 
-    /// Returns the statements about the disks that the moves of its scenario damage.
+    /// Returns the statements about what a scenario without a rule does to disks.
     pub(crate) fn damage_statements(&self) -> Vec<(Instant, OfEdit)> {
         let moves = self.scenario.iter().flat_map(|scenario| &scenario.moves);
         let statement = |&(at, next): &(Instant, Move)| match next {
@@ -108,7 +108,24 @@ impl Run {
             Move::FlipBit(node) => Some((at, OfEdit::Flipped { node })),
             _ => None,
         };
-        moves.filter_map(statement).collect()
+        let of_fault = |(fault, ended): (&Fault, Instant)| match fault.what {
+            FaultSpec::FailedFlush { node } => Some((fault.at, OfEdit::FlushFails { node })),
+            FaultSpec::Miscount { node, .. } => Some((fault.at, OfEdit::StoresLess { node })),
+            FaultSpec::LateFlush { node } => Some((fault.at, OfEdit::FlushHangs { node })),
+            FaultSpec::GoBack { stays_behind, .. } => Some((ended, OfEdit::RolledBack { except: stays_behind })),
+            _ => None,
+        };
+        let faults = self
+            .scenario_cuts
+            .iter()
+            .filter(|_| self.lacks_rule())
+            .flat_map(ScenarioCuts::begun);
+        faults.filter_map(of_fault).chain(moves.filter_map(statement)).collect()
+    }
+
+    /// Reports whether it is a scenario that shows what a rule is for. Other scenarios have too many faults and requests to tell each.
+    pub(super) fn lacks_rule(&self) -> bool {
+        self.scenario.as_ref().is_some_and(Scenario::is_ablated)
     }
 
     /// Reports whether it is a scenario whose single moves include calls of clients.

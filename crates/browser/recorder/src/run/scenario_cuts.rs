@@ -74,6 +74,11 @@ impl ScenarioCuts {
         }
     }
 
+    /// Returns the faults that have begun, each with the instant at which it has ended.
+    pub(crate) fn begun(&self) -> impl Iterator<Item = (&Fault, Instant)> {
+        self.faults.iter().map(|cut| (&cut.fault, cut.ended))
+    }
+
     /// Returns the instant at which the check of liveness has ended. The simulator then repairs everything.
     pub(crate) fn repaired_at(&self) -> Option<Instant> {
         let (_, during) = self.healthy.as_ref()?;

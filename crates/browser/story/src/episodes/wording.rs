@@ -238,7 +238,9 @@ fn text(claim: &Claim) -> String {
             all,
             is_replaced,
         } => {
-            let what = write.as_ref().map_or_else(|| format!("entry {index}"), subject);
+            // A new leader can commit the entry of a queue that was asked for long ago.
+            let is_named = |write: &&Write| !matches!(write, Write::CreateQueue { .. });
+            let what = (write.as_ref().filter(is_named)).map_or_else(|| format!("entry {index}"), subject);
             if *is_replaced {
                 format!("{leader} has been replaced, but still commits {what}: it counts {copies} of {all} copies.")
             } else {
@@ -438,6 +440,7 @@ fn text(claim: &Claim) -> String {
             let (odd, even) = (2 * needed - 1, 2 * needed - 2);
             format!("A majority is more than half: {needed} of {odd} nodes, and also {needed} of {even}.")
         }
+        C::NoMajority(Shortage::TooFew { all: 0, .. }) => "No voter is left, so new writes wait.".to_owned(),
         C::NoMajority(Shortage::TooFew { all: 1, .. }) => {
             "The only voter is out of action, so new writes wait.".to_owned()
         }

@@ -58,12 +58,16 @@ fn assert_unsafe(text: &str) {
     );
 }
 
-const STALLS: [(&str, &str); 5] = [
+const STALLS: [(&str, &str); 6] = [
     (
         "is_up_to_date = their_term > our_term || their_term == our_term && their_index > our_index",
         "even without a fault",
     ),
     ("copies_needed = voters", "when one node is down"),
+    (
+        "votes_needed = if voters == 4 { 5 } else { voters / 2 + 1 }",
+        "even without a fault, in a cluster of 4 nodes",
+    ),
     ("may_commit = oldest_term == our_term", "crashed and started again"),
     (
         "copies_needed = (voters / 2).max(1); votes_needed = voters + 1 - (voters / 2).max(1)",

@@ -297,7 +297,10 @@ fn value(line: Line, word: &str, place: Range<usize>) -> Parsed<(EditOperation, 
         return wrong(place, "Rust writes “!” for “not”.".to_owned());
     }
     let names = Vec::from_iter(arguments.iter().map(|(name, _)| *name));
-    let nearest = nearest(word, names.iter().copied().chain(["true", "false"]));
+    let misspelled = ["true", "false"]
+        .into_iter()
+        .filter(|value| strsim::osa_distance(value, &word.to_lowercase()) <= 1);
+    let nearest = nearest(word, names.iter().copied().chain(misspelled));
     let (line, names) = (line.name(), names.join(", "));
     wrong(
         place,

@@ -65,7 +65,7 @@ pub(super) fn in_sheet() -> AnyView {
         <div class="card-actions">
             <button class="next" data-do="play-found" hidden=trial_flag(|trial| trial.name_of_run().is_none()) on:click=act(play)>"Play the run"</button>
             <button data-do="change-again" on:click=again>"Change it again"</button>
-            <button data-do="try-change" hidden=trial_flag(|trial| trial.verdict.is_none())
+            <button data-do="try-change" hidden=trial_flag(|trial| trial.verdict.is_none() || trial.change.dare_means().is_none())
                 on:click=act(move || change.get_untracked().into_iter().for_each(|change| try_it(change, true)))>"Try it yourself"</button>
         </div>
     }
@@ -132,11 +132,17 @@ pub(crate) fn RunActions() -> impl IntoView {
         })
     };
     let is_hidden: Flag = Box::new(move || shown.read().is_none());
+    let lacks_dare: Flag = Box::new(move || {
+        shown
+            .read()
+            .as_ref()
+            .is_some_and(|(change, _)| change.dare_means().is_none())
+    });
     view! {
         <div class="card-actions change-actions" hidden=is_hidden>
             <button class="next" data-do="same-moves" aria-haspopup="dialog"
                 on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
-            <button data-do="try-change" on:click=with_change(try_it)>"Try it yourself"</button>
+            <button data-do="try-change" hidden=lacks_dare on:click=with_change(try_it)>"Try it yourself"</button>
             <button data-do="change-again" on:click=with_change(change_again)>"Change it again"</button>
             <button data-do="share-change" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.copy_link)()))>"Copy link"</button>
         </div>

@@ -168,11 +168,6 @@ impl Run {
         signs.sort_by_key(|(at, sign)| (*at, matches!(sign, Sign::Inbound(..) | Sign::Act(ToldAct::Link { .. }))));
         signs
     }
-
-    /// Reports whether it is a scenario that shows what a rule is for. Other scenarios have too many requests to tell each.
-    fn lacks_rule(&self) -> bool {
-        (self.scenario.as_ref()).is_some_and(|scenario| scenario.is_ablated())
-    }
 }
 
 /// Returns the request about the members or the leader that a node gets in a step.

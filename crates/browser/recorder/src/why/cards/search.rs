@@ -225,7 +225,8 @@ impl Search<'_> {
             | C::Unseen
             | C::Found(_)
             | C::Edited(OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } | OfEdit::VotesSplit { .. })
-            | C::Edited(OfEdit::Torn { .. } | OfEdit::Flipped { .. })
+            | C::Edited(OfEdit::Torn { .. } | OfEdit::Flipped { .. } | OfEdit::RolledBack { .. })
+            | C::Edited(OfEdit::FlushFails { .. } | OfEdit::StoresLess { .. } | OfEdit::FlushHangs { .. })
             | C::Violated { .. } => None,
         }
     }

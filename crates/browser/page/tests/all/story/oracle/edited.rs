@@ -25,6 +25,9 @@ impl Oracle<'_> {
                 (Line::MatchIndex, &[_, confirmed, last]) => {
                     confirmed <= last && self.is(*node, |own| last <= own.last_index.0)
                 }
+                (Line::VotesNeeded | Line::CopiesNeeded, &[voters]) => {
+                    self.is(*node, |own| own.configuration.voters().count() as u64 == voters)
+                }
                 (Line::ElectionTimeout, &[drawn, shortest, longest]) => (shortest..=longest).contains(&drawn),
                 (_, &[.., term]) => self.ever(*node, |own| own.status.term.0 == term),
                 _ => false,
@@ -42,6 +45,11 @@ impl Oracle<'_> {
                 self.truth.ids().filter(stands).count() == *candidates
             }
             OfEdit::Torn { node } | OfEdit::Flipped { node } => self.window(*node).any(|state| state.is_none()),
+            // The nodes cannot tell these. `edited_runs` holds them against the faults of the scenario.
+            OfEdit::FlushFails { .. }
+            | OfEdit::StoresLess { .. }
+            | OfEdit::FlushHangs { .. }
+            | OfEdit::RolledBack { .. } => true,
             // `edited_runs` holds its instant against the run of Raft.
             OfEdit::Decides { edit, arguments, .. } => {
                 self.diary.edits.all().contains(edit) && edit.decide(arguments) != edit.line().decide(arguments)
