@@ -73,12 +73,13 @@ fn nothing_serious_is_found_in_any_mode() {
             }
             page.eval("document.querySelector('dialog[open]').close(); document.querySelector('.learn').click()");
             says(page, "#gallery", "When the leader fails");
-            page.type_into("#gallery input[type=search]", "leader fails");
-            well("the gallery");
+            well("the home of Learn");
             page.click("#gallery [data-do=set-up-logs]");
             says(page, "#logs-dialog", "Can be elected now");
             well("given logs");
             page.eval("document.querySelector('dialog[open]').close()");
+            page.type_into("#gallery input[type=search]", "leader fails");
+            well("a search");
             page.click("[data-lesson=when-the-leader-fails]");
             says(page, ".lesson", "1 of 5");
             page.click("[data-do=lesson-next]");

@@ -90,7 +90,11 @@ fn learn_leads_to_alterations_and_a_phone_keeps_the_ring_in_a_branch() {
             recorded_leader(page);
             page.click(".top .learn");
             page.type_into("#gallery input[type=search]", "removed leader early");
-            says(page, "#gallery", "but “Alter the run” under “What if…” does");
+            says(
+                page,
+                "#gallery [data-part=tools]",
+                "let a removed leader step down early",
+            );
             page.click("#gallery [data-do=what-if]");
             page.click(".what-if-tools summary");
             page.click("[data-do=alter-run]");

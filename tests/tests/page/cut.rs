@@ -75,11 +75,11 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
         says(page, "[data-do=slow-pause]", "Go on");
         page.click("[data-do=back-to-now]");
 
-        page.find("[data-do=suggestion]:not([hidden])");
+        says(page, "[data-do=suggestion]", "Go to the other side");
         page.click("[data-do=suggestion]");
         page.click("[data-do=push]");
-        assert!(story_of(page, "You pushed 7 on the large side").ends_with("7 joins the queue on three nodes."));
-        has_items(page, other, "7");
+        assert!(story_of(page, "You pushed 17 on the large side").ends_with("17 joins the queue on three nodes."));
+        has_items(page, other, "17");
         has_items(page, old, "");
 
         page.click("[data-do=repair]");
@@ -89,8 +89,8 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
             "{story}"
         );
         assert_eq!(page.text(".tickets"), "");
-        has_items(page, old, "7 42");
-        assert_eq!(page.pop_all(1), [7, 42]);
+        has_items(page, old, "17 42");
+        assert_eq!(page.pop_all(1), [17, 42]);
     });
 }
 

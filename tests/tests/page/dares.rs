@@ -80,7 +80,7 @@ fn the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link() {
             page.click(selector);
             waits_with(page, words);
         }
-        says(page, ".dare-progress", "1 of 5 rules done.");
+        says(page, ".dare-progress", "1 of 5 dares won.");
         for (width, height) in [(380, 800), (1024, 768), (1440, 900)] {
             page.resize(width, height);
             until_arranged(page);

@@ -76,7 +76,7 @@ fn the_simple_layout_in_german_meets_no_english_text() {
         // The suggestion can change between a look and a click, so the page notes what was clicked.
         page.eval("addEventListener('click', (event) => { window.clicked = event.target.textContent; }, true)");
         for _ in 0..15 {
-            page.click(":is(.quick, .cut-button, .stage-foot button).next:not([hidden])");
+            page.click(".stage-foot button.next:not([hidden], [hidden] *)");
             if page.eval("return window.clicked.includes('Regel')") == true {
                 crate::dares::waits_with(page, "Du bist am Zug.");
                 page.click("[data-do=dare-show]");
@@ -86,7 +86,7 @@ fn the_simple_layout_in_german_meets_no_english_text() {
             }
             wait_until(20.0, "the next suggestion", || {
                 let is_over = "for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
-                               return !!document.querySelector(':is(.quick, .cut-button, [data-do=suggestion]).next:not([hidden])')";
+                               return !!document.querySelector('[data-do=suggestion]:not([hidden])')";
                 page.eval(is_over) == true
             });
             shows(page, ".story", "Du hast");

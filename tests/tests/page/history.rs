@@ -2,7 +2,7 @@
 
 use tests::{Page, drive, eventually, wait_until};
 
-use crate::learning::{fold_of, says};
+use crate::learning::{ALL_CARDS, says};
 use crate::opening::recorder_is_there;
 use crate::shared_page::back_to_live;
 use crate::time::{look, makes_link, now_us, presses};
@@ -102,7 +102,7 @@ fn back_returns_to_the_lesson_before_and_to_the_gallery() {
         says(page, ".reply", "The run says otherwise");
 
         page.click(".top .learn");
-        page.click(&fold_of("forgotten-vote"));
+        page.click(ALL_CARDS);
         page.click("[data-lesson=forgotten-vote]");
         says(page, ".lesson", "1 of 4");
         assert_eq!(steps(), before + 4, "the gallery and each lesson are one step");

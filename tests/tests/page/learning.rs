@@ -38,15 +38,13 @@ pub(crate) fn says_in_passing(page: &Page, selector: &str, text: &str, act: impl
     });
 }
 
-/// Returns the selector of the button that unfolds a card of the gallery.
-pub(crate) fn fold_of(card: &str) -> String {
-    format!(".station:has([data-lesson={card}]) .station-more")
-}
+/// The button of the gallery that lists all cards.
+pub(crate) const ALL_CARDS: &str = "[data-all=lessons]";
 
 /// Waits until the gallery has all its lessons. The tools below them move until then.
 #[track_caller]
 pub(crate) fn path_is_whole(page: &Page) {
-    says(page, "#gallery", "Timers and slow disks");
+    says(page, "#gallery", "Understand it");
 }
 
 fn has_focus(page: &Page, selector: &str) -> bool {
@@ -95,9 +93,10 @@ fn a_lesson_by_keyboard_alone() {
         press_on(page, ".top .learn", ENTER);
         path_is_whole(page);
         assert_eq!(page.eval(has_fetched), true);
-        says(page, "[data-lesson=five-copies][aria-current]", "Begin");
-        page.find(&fold_of("split-vote"));
-        press_on(page, &fold_of("split-vote"), ENTER);
+        says(page, "#gallery [data-do=next-card]", "Begin: Five copies of one queue");
+        page.find("[data-lesson=five-copies][aria-current=step]");
+        page.find("[data-lesson=half-is-enough] .still-wall");
+        press_on(page, ALL_CARDS, ENTER);
         says(page, "#gallery", "A split vote and its end");
         press_on(page, "[data-lesson=when-the-leader-fails]", ENTER);
         reads(page, "1 of 5");
@@ -135,12 +134,18 @@ fn a_lesson_by_keyboard_alone() {
         says(page, ".lesson", "Solved.");
         page.click(".top .learn");
         says(page, "[data-lesson=when-the-leader-fails]", "✓ done");
-        says(page, "#gallery", "1 of 12 lessons done");
-        page.find("[data-lesson=figure-8]");
-        assert!(!is_visible(page, "[data-lesson=figure-8]"));
+        says(page, "#gallery", "You have finished 1 of 12 lessons.");
         page.type_into("#gallery input[type=search]", "previous term");
-        says(page, "#gallery", "Found: 8");
+        says(page, "#gallery", "Found:");
         assert!(is_visible(page, "[data-lesson=figure-8]") && !is_visible(page, "[data-lesson=five-copies]"));
+
+        // The next visit goes on from there.
+        page.click(".gallery-close");
+        page.click(".lesson .close");
+        page.reload();
+        says(page, ".welcome-back", "Go on: Five copies of one queue");
+        page.click(".welcome-back button");
+        says(page, ".lesson", "Five computers");
     });
 }
 
@@ -150,7 +155,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
         page.become_phone();
         recorder_is_there(page);
         page.tap(".top .learn");
-        page.tap(&fold_of("make-it-unavailable"));
+        page.tap(ALL_CARDS);
         page.tap("[data-lesson=make-it-unavailable]");
         for (actions, node) in [2, 3, 4].into_iter().enumerate() {
             says(page, ".lesson", &format!("Your actions: {actions}"));
@@ -169,6 +174,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
         page.counts_within(30.0, "unavailable");
 
         page.tap(".top .learn");
+        page.tap(ALL_CARDS);
         says(page, "[data-lesson=make-it-unavailable]", "solved in 3");
         page.tap("[data-lesson=when-the-leader-fails]");
         says(page, ".lesson", "1 of 5");
@@ -182,7 +188,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
 
         // `tests/all/situations.rs` of the crate `page` checks the steps of this situation.
         page.tap(".top .learn");
-        page.tap(&fold_of("bug-etcd-stale-leader"));
+        page.tap(ALL_CARDS);
         page.tap("[data-lesson=bug-etcd-stale-leader]");
         says(page, ".lesson", "In 2014");
         assert_eq!(

@@ -79,7 +79,7 @@ fn pushes_on_both_sides_of_a_cut() {
         press(page, "push", "on the large side");
         press(page, "repair", "You repaired");
         // A link to an episode that is still open would lack its end.
-        says(page, ".story-log", "Nothing is lost: 42, 19 and 7");
+        says(page, ".story-log", "Nothing is lost: 42, 19 and 17");
         compare(page, "one-story-cut");
     });
 }
@@ -95,12 +95,12 @@ fn a_crash_during_a_push_to_a_second_queue() {
         press(page, "new-queue", "new queue");
         set_pace(page, "on");
         page.click("[data-do=push]");
-        says(page, ".story-log", "stores 7");
+        says(page, ".story-log", "stores 17");
         page.click(&format!("[data-node='{}']", nodes(page, "leader")[0]));
         set_pace(page, "off");
         story_of(page, "You crashed");
         compare(page, "one-story-crash");
-        says(page, ".queue-items", "7");
+        says(page, ".queue-items", "17");
     });
 }
 
@@ -112,7 +112,7 @@ fn clicks_without_a_majority_leave_tickets() {
         for id in [1, 2] {
             page.click(&format!("[data-node='{id}']"));
         }
-        for item in [42, 7, 19, 5] {
+        for item in [42, 17, 19, 58] {
             page.click("[data-do=push]");
             says(page, ".tickets", &format!("push {item}"));
         }

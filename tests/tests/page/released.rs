@@ -216,7 +216,7 @@ fn the_link_of_a_dare_plays_and_a_dare_that_was_won_counts_as_won() {
         page.load(&format!("{}icons/icon.svg", page.address()));
         store_keys(page, &read_json(LATEST, "dare-local-storage.json"));
         page.go("?view=simple&nodes=1&learn=half-is-enough");
-        says(page, ".dare-progress", "1 of 5 rules done.");
+        says(page, ".dare-progress", "1 of 5 dares won.");
     });
 }
 

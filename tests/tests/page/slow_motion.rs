@@ -146,7 +146,7 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     // Time stands as soon as the leader shows the entry, so the crash comes before the commit on any machine.
     page.eval(
         "const watch = new MutationObserver(() => {
-           if (document.querySelector('.log-row.leads .entries')?.lastElementChild?.textContent !== '7') return;
+           if (document.querySelector('.log-row.leads .entries')?.lastElementChild?.textContent !== '17') return;
            watch.disconnect();
            document.querySelector('[data-do=slow-pause]').click();
          });
@@ -165,10 +165,15 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     press(".node.leader");
     press("[data-do=slow-pause]");
     let story = story_of(page, "You crashed the leader");
-    let endings = ["Your client resent 7", "already had 7", "lacked 7", "“push 7” is done"];
+    let endings = [
+        "Your client resent 17",
+        "already had 17",
+        "lacked 17",
+        "“push 17” is done",
+    ];
     assert!(
         endings.iter().any(|ending| story.contains(ending))
-            && story.contains("Nothing is lost: 42 and 7 are on three nodes"),
+            && story.contains("Nothing is lost: 42 and 17 are on three nodes"),
         "{story}"
     );
     // A crashed node has its log, but no queue.
@@ -188,8 +193,8 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
 
     press(&node(first));
     story_of(page, &format!("Node {first}"));
-    has_items(page, first, "42 7");
-    assert_eq!(page.pop_all(1), [42, 7]);
+    has_items(page, first, "42 17");
+    assert_eq!(page.pop_all(1), [42, 17]);
 }
 
 #[test]
@@ -429,7 +434,7 @@ fn a_reader_pauses_turns_by_sentence_and_goes_on_after_a_replay() {
         // A step beyond the last sentence keeps the pause.
         page.click("[data-do=slow-pause]");
         page.click("[data-do=push]");
-        shows("7");
+        shows("17");
         let step = "if (document.querySelector('[data-do=slow-skip]').hidden) return true;
             if (document.querySelector('[data-do=slow-pause].next')) document.querySelector('[data-do=next-sentence]').click();";
         wait_until(SECONDS_MAX, "the end of the push", || page.eval(step) == true);
@@ -562,7 +567,7 @@ fn quick_pushes_join_the_queue_in_the_order_of_the_clicks() {
         page.eval("for (const it of ['new-queue', 'push', 'push', 'pop', 'size']) document.querySelector(`[data-do=${it}]`).click()");
         says(page, ".results", "1 item");
         assert_eq!(page.pop_all(6), [36]);
-        assert_eq!(page.pop_all(1), [42, 7, 19, 5, 23, 88, 3, 61]);
+        assert_eq!(page.pop_all(1), [42, 17, 19, 58, 23, 88, 31, 61]);
     });
 }
 
@@ -582,7 +587,7 @@ fn push_creates_a_queue_again_when_all_disks_were_wiped() {
         eventually(10.0, "a start", || page.try_eval("await ftqueue.restart(1)").ok());
         page.leader_within(10.0);
         page.click("[data-do=push]");
-        has_items(page, 1, "7");
+        has_items(page, 1, "17");
     });
 }
 

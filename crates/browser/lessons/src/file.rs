@@ -129,6 +129,7 @@ impl Reader {
         }
         lesson.steps[0].script.splice(..0, first_edits);
         lesson.about.is_edited = self.edit_line.is_some();
+        lesson.about.first_edit = lesson.first_edit().unwrap_or_default();
         let mut tasks = lesson.steps.iter().filter_map(|step| step.task.as_ref());
         if let Some(task) = tasks.find(|task| lesson.about.is_edited && task.live_features.is_some()) {
             self.number = task.text.line;

@@ -29,6 +29,15 @@ impl Lesson {
         self.dare().is_some()
     }
 
+    /// Returns the text of the first edit of its script.
+    pub(crate) fn first_edit(&self) -> Option<String> {
+        let mut lines = self.steps.iter().flat_map(|step| &step.script);
+        lines.find_map(|(_, instruction)| match instruction {
+            Instruction::Edit(edits) => edits.all().first().map(trace::edits::text),
+            _ => None,
+        })
+    }
+
     pub(crate) fn dare(&self) -> Option<&Dare> {
         self.steps.first()?.task.as_ref()?.dare.as_ref()
     }

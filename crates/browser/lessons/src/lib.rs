@@ -28,6 +28,7 @@ mod play;
 mod reasons;
 mod sentence;
 mod stage;
+mod still;
 mod value;
 mod words;
 
@@ -42,4 +43,5 @@ pub use own_dare::file_of_dare;
 pub use play::{Answers, Asked, Played, PlayedStep, Reply, play};
 pub use sentence::{Condition, Holding, Names};
 pub use stage::{Simulation, Stage, TimedActions};
+pub use still::still_of;
 pub use words::{Input, patterns};

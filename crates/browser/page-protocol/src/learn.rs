@@ -3,7 +3,7 @@
 use raft_core::{Edits, Features, Instant, LogIndex, NodeId};
 use serde::{Deserialize, Serialize};
 
-use crate::{DareView, Route, RunId};
+use crate::{DareView, Route, RunId, Still};
 use trace::UserAction;
 
 /// The answer of a learner who only wants to see what happens.
@@ -36,6 +36,8 @@ pub enum LearnRequest {
     Move(Vec<UserAction>),
     /// Plays the solution of a dare in place of the learner's moves.
     ShowSolution,
+    /// Asks for the still of a file.
+    Picture(LessonFile),
 }
 
 /// A report for the gallery or the lesson panel.
@@ -47,6 +49,8 @@ pub enum LearnReport {
     Lesson(Option<Box<LessonView>>),
     /// The page has the story of the lesson's run, and can play it.
     Cue(Cue),
+    /// The still of the file with this name.
+    Still(String, Still),
 }
 
 /// A part of a lesson's run. The page plays it at a reader's pace up to the end of the story, or else along its route.
@@ -107,6 +111,8 @@ pub struct About {
     pub is_ablated: bool,
     /// Whether the script edits a line of Raft.
     pub is_edited: bool,
+    /// Its first edit, as a person would type it; otherwise empty.
+    pub first_edit: String,
 }
 
 /// The kinds of lesson files.

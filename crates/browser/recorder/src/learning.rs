@@ -55,6 +55,7 @@ impl Learning {
     pub(crate) fn learn(&mut self, recording: &mut Recording, request: LearnRequest) {
         match request {
             LearnRequest::Describe(file) => self.describe(recording, file),
+            LearnRequest::Picture(file) => send_still(recording, file),
             LearnRequest::Open(file, bookmark) => self.open_lesson(recording, file, bookmark),
             LearnRequest::Go(step) => self.go_to_step(recording, step),
             LearnRequest::Answer(choice) => self.answer_step(recording, choice),
@@ -245,6 +246,14 @@ impl Learning {
     /// Reports whether the open lesson asks the learner to point at an instant.
     pub(crate) fn awaits_instant(&self) -> bool {
         self.open.as_ref().is_some_and(|open| open.awaits_instant())
+    }
+}
+
+/// Sends the still of a file. A file without one keeps an empty tile, and says what is wrong when it is opened.
+fn send_still(recording: &mut Recording, file: LessonFile) {
+    let lesson = open_lesson::read(&file).ok().filter(|lesson| lesson.run.is_none());
+    if let Some(still) = lesson.and_then(|lesson| lessons::still_of(&lesson).ok()) {
+        report(recording, LearnReport::Still(file.name, still));
     }
 }
 

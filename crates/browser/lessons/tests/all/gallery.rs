@@ -38,6 +38,26 @@ fn check_all(kind: LessonKind, at_least: usize) {
     assert!(all.len() >= at_least, "there are only {}", all.len());
 }
 
+#[test]
+fn each_tile_has_a_still_of_its_run_and_no_two_are_equal() {
+    let mut stills = Vec::new();
+    for (name, _, lesson) in gallery() {
+        if lesson.about.kind == LessonKind::Lesson || lesson.is_dare() {
+            let still = lessons::still_of(&lesson).unwrap_or_else(|why| panic!("{name}: {why}"));
+            assert_eq!(still.0.len(), usize::from(lesson.setup.nodes), "{name}");
+            assert!(still.0.iter().any(|node| node.role.is_some()), "{name}");
+            assert!(!stills.contains(&still), "{name}");
+            stills.push(still);
+        }
+        assert_eq!(
+            lesson.about.is_edited,
+            lesson.about.first_edit.contains(" = "),
+            "{name}"
+        );
+    }
+    assert!(stills.len() >= 17);
+}
+
 /// With their logs in memory, nodes that crash together lose what a majority had stored.
 #[test]
 fn a_live_task_that_crashes_a_majority_needs_disks() {

@@ -135,6 +135,8 @@ pub enum Command {
 
     /// Shows the gallery.
     OpenGallery,
+    /// Fetches the cards of the gallery, without showing it.
+    FetchCards,
     /// Hides it.
     CloseGallery,
     /// Opens a lesson of the gallery.
@@ -288,6 +290,7 @@ impl Model {
             Command::BeginSharedWhatIf => self.shown.awaits_what_if = false,
 
             Command::OpenGallery => self.open_gallery(),
+            Command::FetchCards => self.fetch_cards(),
             Command::CloseGallery => self.close_gallery(),
             Command::OpenNamedLesson(name) => self.open_named_lesson(name),
             Command::OpenLesson(file, bookmark) => self.open_lesson(file, bookmark),

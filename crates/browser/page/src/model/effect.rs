@@ -171,6 +171,8 @@ pub enum LaterEffect {
     FetchLessons,
     /// Adds a card to the gallery.
     ShowCard(String, About),
+    /// Gives the card with this name its still.
+    ShowStill(String, page_protocol::Still),
     /// Opens a lesson with [`super::Command::OpenLesson`] and its stored bookmark.
     OpenAtBookmark(LessonFile),
     /// Copies the link to a lesson. A lesson that is too long has no Base64 characters.

@@ -173,6 +173,7 @@ impl Model {
                 self.lessons.has_cards = true;
                 self.later_effect(LaterEffect::ShowCard(name, about));
             }
+            LearnReport::Still(name, still) => self.later_effect(LaterEffect::ShowStill(name, still)),
             LearnReport::Lesson(view) => self.show_lesson(view.map(|view| *view)),
             LearnReport::Cue(cue) => {
                 if cue.number == self.lessons.cue_number {
@@ -235,7 +236,10 @@ impl Model {
             | LearnRequest::RunOn
             | LearnRequest::Close
             | LearnRequest::Move(_) => self.take_over_from_cues(),
-            LearnRequest::Describe(_) | LearnRequest::ReduceMotion(_) | LearnRequest::NumberCues(_) => {}
+            LearnRequest::Describe(_)
+            | LearnRequest::Picture(_)
+            | LearnRequest::ReduceMotion(_)
+            | LearnRequest::NumberCues(_) => {}
         }
         self.send_to_recorder(ToRecorder::Learn(request));
     }
@@ -279,6 +283,11 @@ impl Model {
     /// Shows the gallery, and fetches its cards the first time.
     pub(super) fn open_gallery(&mut self) {
         self.lessons.shows_gallery = true;
+        self.fetch_cards();
+    }
+
+    /// Fetches the cards, unless they have arrived.
+    pub(super) fn fetch_cards(&mut self) {
         if !self.lessons.has_cards {
             self.lessons.wants_cards = true;
             self.later_effect(LaterEffect::FetchLessons);
@@ -311,7 +320,7 @@ impl Model {
         }
     }
 
-    /// Opens the easiest dare that the person has not won, other than the one without `except`. After all, it begins again.
+    /// Opens the easiest dare that the person has not won, other than the one without `except`. After all, the gallery shows the five rules.
     pub(super) fn open_next_dare(&mut self, except: Option<Rule>) {
         self.narration.live.teller.story.note_dare();
         self.lessons.coming = Some(Coming::NextDare { except });
@@ -347,6 +356,8 @@ impl Model {
             .and(files.ok_or("The lessons did not load. Check the connection and try again.".to_owned()));
         let files = match files {
             Ok(files) => files,
+            // Nobody has asked for them.
+            Err(_) if !self.shows_gallery() && !self.awaits_lesson() => return,
             Err(why) => {
                 self.close_gallery();
                 self.lessons.coming = None;
@@ -361,7 +372,13 @@ impl Model {
         }
         let name = match &self.lessons.coming {
             Some(Coming::Named(name)) => name.clone(),
-            Some(Coming::NextDare { except }) => next_dare(&files, *except).to_owned(),
+            Some(Coming::NextDare { except }) => match next_dare(&files, *except) {
+                Some(name) => name.to_owned(),
+                None => {
+                    self.lessons.coming = None;
+                    return self.open_gallery();
+                }
+            },
             Some(Coming::Linked | Coming::Opened(_)) | None => return,
         };
         if let Some((file, bookmark)) = files
@@ -396,10 +413,9 @@ impl Model {
     }
 }
 
-/// Returns the name of the first dare that is not won, other than the one without `except`. If all are won, that of the next one.
-fn next_dare(files: &[(LessonFile, Bookmark)], except: Option<Rule>) -> &'static str {
+/// Returns the name of the first dare that is not won, other than the one without `except`.
+fn next_dare(files: &[(LessonFile, Bookmark)], except: Option<Rule>) -> Option<&'static str> {
     let is_won = |name: &str| (files.iter()).any(|(file, bookmark)| file.name == name && bookmark.best.is_some());
     let open = DARES.iter().find(|(rule, name)| Some(*rule) != except && !is_won(name));
-    let own = DARES.iter().position(|(rule, _)| Some(*rule) == except);
-    open.unwrap_or(&DARES[own.map_or(0, |own| (own + 1) % DARES.len())]).1
+    open.map(|(_, name)| *name)
 }

@@ -104,6 +104,7 @@ fn carry_out(effect: LaterEffect) {
         LaterEffect::StoreProgress { name, before, now } => learning::store_progress(&name, before, &now),
         LaterEffect::FetchLessons => browser::spawn(async { answer(LaterInput::Lessons(learning::files().await)) }),
         LaterEffect::ShowCard(name, about) => learning::add_card(name, about),
+        LaterEffect::ShowStill(name, still) => learning::set_still(&name, still),
         LaterEffect::OpenAtBookmark(file) => {
             let bookmark = learning::bookmark(&file.name);
             send(Command::OpenLesson(file, bookmark));

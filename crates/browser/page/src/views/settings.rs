@@ -32,7 +32,10 @@ pub(crate) fn Settings() -> impl IntoView {
     let warning = move || corrected.get().or_else(|| settings.with(Chosen::warning));
     view! {
         <dialog id="settings-dialog" class="settings" aria-labelledby="settings-title">
-            <h2 id="settings-title" tabindex="-1" autofocus>"Settings"</h2>
+            <div class="settings-head">
+                <h2 id="settings-title" tabindex="-1" autofocus>"Settings"</h2>
+                <button data-do="start-over-now" hidden=browser::processes().is_some() on:click=act(|| { close(SETTINGS); open(START_OVER); })>"Start over"</button>
+            </div>
             <LanguageChoice />
             <ClusterSettings />
             <h3 id="settings-timers" tabindex="-1">"Timers"</h3>
@@ -81,7 +84,6 @@ pub(crate) fn Settings() -> impl IntoView {
             </label>
             <p class="hint">"When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."</p>
             <div class="dialog-buttons">
-                <button data-do="start-over-now" hidden=browser::processes().is_some() on:click=act(|| { close(SETTINGS); open(START_OVER); })>"Start over"</button>
                 <button on:click=act(restore_defaults)>"Defaults"</button>
                 // A field that loses the focus can show a warning, which would move this button away before the click ends.
                 <button on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default()) on:click=act(|| {

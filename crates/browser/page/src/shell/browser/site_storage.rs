@@ -42,6 +42,13 @@ impl Store {
         let _ = self.open().map(|storage| storage.remove_item(&scoped(key)));
     }
 
+    /// Reports whether some key begins with this text.
+    pub(crate) fn has_key_with(self, beginning: &str) -> bool {
+        let keys = self.open().map(|storage| js_sys::Object::keys(&storage));
+        let mut keys = keys.into_iter().flatten().filter_map(|key| key.as_string());
+        keys.any(|key| key.starts_with(&scoped(beginning)))
+    }
+
     fn open(self) -> Option<web_sys::Storage> {
         match self {
             Store::Local => browser::window().local_storage().ok()?,

@@ -4,11 +4,12 @@ use std::cell::RefCell;
 
 use js_sys::{Array, JSON};
 use leptos::prelude::*;
-use page_protocol::{About, Bookmark, LessonFile, LessonView};
+use page_protocol::{About, Bookmark, LearnRequest, LessonFile, LessonView, Still};
 
 use crate::model::Model;
 use crate::shell::browser::site_storage::Store;
 use crate::shell::browser::{self, site_files};
+use crate::shell::host::send;
 use crate::shell::signals::copy;
 use crate::state::learn::progress;
 
@@ -21,6 +22,8 @@ pub(crate) struct Card {
     pub(crate) name: String,
     pub(crate) about: About,
     pub(crate) bookmark: ArcRwSignal<Bookmark>,
+    /// Its picture, after [`ask_for_still`].
+    pub(crate) still: ArcRwSignal<Option<Still>>,
 }
 
 /// What the views of lessons depend on. All but the cards are copies of values of the model.
@@ -56,9 +59,33 @@ pub(crate) fn follow(model: &Model) {
 /// Adds a card to the gallery, unless it has this one.
 pub(crate) fn add_card(name: String, about: About) {
     if card(&name).is_none() {
-        let bookmark = ArcRwSignal::new(bookmark(&name));
-        learning().cards.write().push(Card { name, about, bookmark });
+        let (bookmark, still) = (ArcRwSignal::new(bookmark(&name)), ArcRwSignal::new(None));
+        learning().cards.write().push(Card {
+            name,
+            about,
+            bookmark,
+            still,
+        });
     }
+}
+
+/// Asks the recorder for the picture of a card, unless it has arrived.
+pub(crate) fn ask_for_still(card: &Card) {
+    let file = FILES.with_borrow(|files| files.iter().find(|file| file.name == card.name).cloned());
+    if let Some(file) = file.filter(|_| card.still.read_untracked().is_none()) {
+        send(LearnRequest::Picture(file));
+    }
+}
+
+pub(crate) fn set_still(name: &str, still: Still) {
+    if let Some(card) = card(name) {
+        card.still.set(Some(still));
+    }
+}
+
+/// Reports whether this browser has stored any progress.
+pub(crate) fn has_bookmarks() -> bool {
+    Store::Local.has_key_with(&key(""))
 }
 
 /// Returns the files of the gallery with their bookmarks, and fetches them the first time. Returns `None` if they do not arrive.
@@ -84,6 +111,11 @@ pub(crate) async fn files() -> Option<Vec<(LessonFile, Bookmark)>> {
 /// Returns the names of the files of the gallery, if they have arrived.
 pub(crate) fn names() -> Vec<String> {
     FILES.with_borrow(|files| files.iter().map(|file| file.name.clone()).collect())
+}
+
+/// Reports whether the card of the last file has arrived.
+pub(crate) fn has_all_cards() -> bool {
+    names().last().is_some_and(|name| card(name).is_some())
 }
 
 /// Returns how far the learner has come in a lesson.

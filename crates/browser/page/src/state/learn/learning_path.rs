@@ -1,9 +1,9 @@
-//! The path of *Learn*: which cards stand under which lesson, and which cards a search finds.
+//! The path of *Learn*: which cards stand under which lesson, and the words by which a search finds them.
 
 #[cfg(test)]
 mod tests;
 
-use page_protocol::{About, LessonKind};
+use page_protocol::{About, DARES, LessonKind};
 
 use crate::state::glossary::Glossary;
 
@@ -103,7 +103,17 @@ impl LearningPath {
             about.paper.clone(),
             translate(&about.paper),
             translate(kind_name(about)),
+            self.topics(name, glossary),
         ];
+        if DARES.iter().any(|(_, dare)| *dare == name) {
+            parts.push(translate("dare"));
+        }
+        parts.join(" ")
+    }
+
+    /// Returns all names of the topics of a card or a tool.
+    pub fn topics(&self, name: &str, glossary: &Glossary) -> String {
+        let mut parts = Vec::new();
         let lines = self.lines.iter().filter(|line| line.name == name);
         for topic in lines.flat_map(|line| &line.topics) {
             match glossary.word(topic) {
@@ -125,37 +135,6 @@ impl Outline {
             .flat_map(|list| list.windows(2));
         pairs.find(|pair| pair[0] == name).map(|pair| pair[1].clone())
     }
-}
-
-/// The words of a question that name no topic.
-const FILLERS: &str = "a an the is are of in to my do does what why how when happens";
-
-/// Reports whether a text contains each word of a query, in upper or lower case.
-///
-/// A name such as `electionTimeout` also finds its separate words. Signs do not count, nor do the small words of a question.
-pub fn has_words(text: &str, query: &str) -> bool {
-    let text = text.to_lowercase();
-    let is_between = |sign: char| sign.is_whitespace() || matches!(sign, '-' | '_' | ',' | '?' | '[' | ']' | '(' | ')');
-    let words: Vec<&str> = query.split(is_between).filter(|word| !word.is_empty()).collect();
-    let is_filler = |word: &str| FILLERS.split(' ').any(|filler| filler.eq_ignore_ascii_case(word));
-    // A person may have typed only the beginning of a word.
-    let has_topic = words.iter().any(|word| !is_filler(word));
-    words.iter().all(|word| {
-        (has_topic && is_filler(word)) || text.contains(&word.to_lowercase()) || text.contains(&spaced(word))
-    })
-}
-
-/// Returns a name in lower case, with a space in place of each change to upper case.
-fn spaced(name: &str) -> String {
-    let (mut words, mut follows_lower) = (String::new(), false);
-    for letter in name.chars() {
-        if follows_lower && letter.is_uppercase() {
-            words.push(' ');
-        }
-        follows_lower = letter.is_lowercase();
-        words.push(letter);
-    }
-    words.to_lowercase()
 }
 
 /// Returns what kind of card this is.

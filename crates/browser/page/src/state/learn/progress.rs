@@ -2,6 +2,8 @@
 
 use page_protocol::{About, Bookmark, LessonKind};
 
+use super::doors::Reached;
+
 /// The version of a stored bookmark, which is also its beginning.
 const VERSION: &str = "1:";
 
@@ -54,6 +56,15 @@ pub fn short_name(file: &str) -> &str {
 /// Reports whether every step is seen, answered or solved.
 pub fn is_done(about: &About, bookmark: &Bookmark) -> bool {
     bookmark.best.is_some() || bookmark.done.len() >= about.steps as usize
+}
+
+/// Returns how far a learner has come. Opening a card already marks its first step as seen.
+pub fn reached(about: &About, bookmark: &Bookmark) -> Reached {
+    match is_done(about, bookmark) {
+        true => Reached::All,
+        false if !bookmark.attempt.is_empty() || bookmark.step > 0 => Reached::Part,
+        false => Reached::Nothing,
+    }
 }
 
 /// Returns the progress in a few words; none for a lesson that is not begun.

@@ -16,8 +16,8 @@ pub enum Shown {
     More(u64),
 }
 
-/// The items that *Push* offers, one after the other.
-const OFFERED: [i64; 12] = [42, 7, 19, 5, 23, 88, 3, 61, 14, 36, 9, 70];
+/// The items that *Push* offers, one after the other. With two digits, none looks like a node or a term.
+const OFFERED: [i64; 12] = [42, 17, 19, 58, 23, 88, 31, 61, 14, 36, 95, 70];
 
 /// Returns the item that *Push* offers when it has passed so many, and how many it has passed after that push. It skips the items of the
 /// shown queue, as after a reload or in a link, unless that has all of them.

@@ -1,5 +1,5 @@
 //! The way to the views that answer questions: the cards, *Why?*, *Set up logs*, *What if…*, *Copy link*, *Picture*, *Rules*,
-//! and the lesson editor. The first screen needs none of them, so they arrive after it: see [`crate::views::layout::lazy_views`].
+//! *Learn* and its editor. The first screen needs none of them, so they arrive after it: see [`crate::views::layout::lazy_views`].
 //!
 //! Other views reach them only through [`call`] and [`slot`]. A direct call would put their code into the first screen's module.
 
@@ -23,6 +23,9 @@ pub(crate) struct QuestionViews {
     /// The notice about what is altered in the shown run.
     pub(crate) notices: fn() -> AnyView,
     pub(crate) editor: fn() -> AnyView,
+    /// The content of *Learn*, and its next step for a visitor who returns.
+    pub(crate) gallery: fn() -> AnyView,
+    pub(crate) welcome_back: fn() -> AnyView,
 }
 
 type Call = Box<dyn FnOnce(QuestionViews)>;

@@ -8,6 +8,7 @@ use crate::views::asking::question_views::{self, QuestionViews};
 use crate::views::given_logs::{self, GivenLogsDialog};
 use crate::views::inside::{Inside, why::AnswerPanel};
 use crate::views::learn::editor::LessonEditor;
+use crate::views::learn::gallery::home::{GalleryContent, WelcomeBack};
 use crate::views::rules::sheet::RulesSheet;
 use crate::views::rules::{RunActions, RunVerdict};
 use crate::views::share::episode_link::{self, LinkDialog};
@@ -39,6 +40,8 @@ pub(crate) fn mount() {
         run_verdict: || view! { <RunVerdict /> }.into_any(),
         run_actions: || view! { <RunActions /> }.into_any(),
         editor: || view! { <LessonEditor /> }.into_any(),
+        gallery: || view! { <GalleryContent /> }.into_any(),
+        welcome_back: || view! { <WelcomeBack /> }.into_any(),
         notices: || view! { <AlteredNotice /> }.into_any(),
     });
 }

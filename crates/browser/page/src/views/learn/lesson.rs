@@ -1,6 +1,6 @@
 //! The panel of the open lesson. It takes the place of the list of sentences.
 
-mod dare;
+pub(crate) mod dare;
 mod double_click;
 mod edited_lines;
 mod hall;
@@ -228,20 +228,16 @@ fn turn(by: i32) {
     }
 }
 
-/// Returns the edits of the step, its question or task, and then its captions.
+/// Returns the edits of the step, its question or task, and its captions. The reason for the win of a dare comes before the moves.
 fn parts(view: &LessonView, best: Option<&Solution>) -> Vec<Item> {
     let mut parts = Vec::from_iter(edited_lines::lines(view));
     parts.extend(view.question.iter().flat_map(question::parts));
+    let captions = view.captions.iter().enumerate();
+    let captions = captions.map(|(position, text)| paragraph(position, "caption", text));
     match view.dare() {
-        Some(dare) => parts.extend(dare::parts(view, dare)),
-        None => parts.extend(view.task.iter().flat_map(|task| task::parts(task, best.cloned()))),
+        Some(dare) => parts.extend(captions.chain(dare::parts(view, dare))),
+        None => parts.extend((view.task.iter().flat_map(|task| task::parts(task, best.cloned()))).chain(captions)),
     }
-    parts.extend(
-        view.captions
-            .iter()
-            .enumerate()
-            .map(|(position, text)| paragraph(position, "caption", text)),
-    );
     parts.extend(edited_lines::offer(view));
     parts
 }

@@ -5,18 +5,16 @@ use leptos::prelude::*;
 use node::protocol::QueueSummary;
 use page_protocol::Harm;
 use raft_core::NodeId;
-use story::Suggestion;
 use story::journal::QueueName;
 
 use crate::model::{Command, Model};
 use crate::shell::browser;
 use crate::shell::host::{model, send};
-use crate::shell::learn::learning::learning;
 use crate::state::folds::Part;
 use crate::state::stage::queue_items::{self, Shown};
 use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
-use crate::views::common::widgets::{self, Item, act, flag, item, list, text};
+use crate::views::common::widgets::{self, Item, act, flag, item, list};
 
 /// The number of items that are shown.
 const PLACES: usize = 5;
@@ -130,13 +128,8 @@ pub(crate) fn push_label(screen: &Screen) -> String {
 /// The two buttons.
 #[component]
 pub(crate) fn PushPop() -> impl IntoView {
-    let class = text(|model| {
-        let is_free = learning().lesson.read().is_none();
-        let is_next = is_free && model.stage_suggestion() == Some(Suggestion::Push);
-        if is_next { "quick next" } else { "quick" }.to_owned()
-    });
     view! {
-        <button class=class data-do="push" title="Add an item at the end of the queue" on:click=act(|| send(Command::Push))>
+        <button class="quick" data-do="push" title="Add an item at the end of the queue" on:click=act(|| send(Command::Push))>
             {Source::Page.text(push_label)}
         </button>
         <button class="quick" data-do="pop" title="Take the oldest item out of the queue"

@@ -22,8 +22,8 @@ use crate::views::common::canvas::{self, Palette};
 
 /// The most messages that are drawn at once.
 const FLIGHTS_SHOWN_MAX: usize = 300;
-/// With more pills than this, equal ones of a sender become dots.
-const LABELS_MAX: usize = 14;
+/// The most messages that have words. With more, equal ones of a sender become dots.
+const PILLS_MAX: usize = 3;
 /// The smallest size of a word, in pixels, and its size as a part of the stage's width.
 const WORD_PX_MIN: f64 = 14.0;
 const WORD_SIZE: f64 = 0.023;
@@ -193,8 +193,11 @@ fn paint_words(sheet: &Sheet, picture: &Picture, flying: &[&Flight], lit: Option
             }
         }
     }
-    // On a slow network, many equal messages fly at once. The first of each sender speaks for the others.
-    let is_crowded = worded.len() > LABELS_MAX;
+    // The messages of the sentence come first. In a crowd, the first of each sender speaks for its equal ones.
+    let is_crowded = worded.len() > PILLS_MAX;
+    let is_chosen = |flight: &Flight| flight.is_held() || lit.is_some_and(|(lit, _)| lit.id == flight.id);
+    let is_of_actor = |flight: &Flight| [flight.id.from, flight.to].map(Some).contains(&picture.actor);
+    worded.sort_by_key(|(flight, _)| (!is_chosen(flight), !is_of_actor(flight)));
     let mut pills: Vec<(&Flight, String, usize)> = Vec::new();
     for (flight, word) in worded {
         // Several on one link become one pill with a count. A held message keeps its own.
@@ -204,12 +207,12 @@ fn paint_words(sheet: &Sheet, picture: &Picture, flying: &[&Flight], lit: Option
         if let Some((.., more)) = pills.iter_mut().find(|(first, ..)| shares_link(first)) {
             *more += 1;
             sheet.dot(flight, 0.8);
-        } else if is_crowded
-            && pills
-                .iter()
-                .any(|(first, said, _)| first.id.from == flight.id.from && *said == word)
+        } else if pills.len() == PILLS_MAX
+            || is_crowded
+                && !is_chosen(flight)
+                && (pills.iter()).any(|(first, said, _)| first.id.from == flight.id.from && *said == word)
         {
-            sheet.dot(flight, 0.8);
+            sheet.dot(flight, 1.2);
         } else {
             pills.push((flight, word, 0));
         }

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use leptos::prelude::*;
-use raft_core::{Duration, Instant};
+use raft_core::{Duration, Instant, NodeId};
 use story::cluster::Cluster;
 use story::flights::Flight;
 
@@ -34,6 +34,8 @@ pub(crate) struct Picture<'a> {
     pub(crate) read_since: Option<Instant>,
     /// The message of the cause that a person visits, with its words.
     pub(crate) lit: Option<&'a (Flight, String)>,
+    /// The node that the sentence is about.
+    pub(crate) actor: Option<NodeId>,
 }
 
 /// Calls `paint` with the picture of the page's next frame.
@@ -54,5 +56,6 @@ pub(super) fn of_page(model: &Model, paint: impl FnOnce(&Picture)) {
         timeout_max: Duration::from_millis(signals().settings.with_untracked(|settings| settings.election_ms.1)),
         read_since: model.read_since(),
         lit: model.lit_message(),
+        actor: model.lit_node(),
     });
 }

@@ -8,6 +8,9 @@ use raft_core::NodeId;
 use super::geometry::{RADIUS, angle_of, around, node_radius};
 use crate::state::ring::cuts::Group;
 
+/// How far from the middle a wall ends, as a part of the stage's width.
+const OUTSIDE: f64 = 0.58;
+
 impl Group {
     /// Returns the direction of its middle, and half of the angle that it takes.
     pub(crate) fn angles(self) -> (f64, f64) {
@@ -46,4 +49,33 @@ impl Group {
 /// Reports whether no wall stands between two places outside of the ring.
 pub(crate) fn are_on_one_side(walls: &[Group], one: (f64, f64), other: (f64, f64)) -> bool {
     (walls.iter()).all(|wall| wall.has_outside(one) == wall.has_outside(other))
+}
+
+/// Returns the wall around a group as a path of SVG; with `is_closed`, the ground behind the wall.
+pub(crate) fn outline(group: Group, is_closed: bool) -> String {
+    let (middle, half) = group.angles();
+    let at = |angle: f64, radius: f64| {
+        let (x, y) = around(angle, radius, group.count);
+        format!("{x:.3} {y:.3}")
+    };
+    let bend = (group.depth() / Math::cos(half)).clamp(0.1, RADIUS);
+    let (from, to) = (middle - half, middle + half);
+    let inside = [at(from, bend), at(middle, group.depth()), at(to, bend)];
+    let wall = format!(
+        "M{}Q{} {}Q{} {}",
+        at(from, OUTSIDE),
+        inside[0],
+        inside[1],
+        inside[2],
+        at(to, OUTSIDE)
+    );
+    if is_closed {
+        format!(
+            "{wall}A{OUTSIDE} {OUTSIDE} 0 {} 0 {}Z",
+            u8::from(half > PI / 2.0),
+            at(from, OUTSIDE)
+        )
+    } else {
+        wall
+    }
 }

@@ -8,19 +8,19 @@ use web_sys::MouseEvent;
 use crate::model::Command;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
+use crate::views::asking::question_views;
 use crate::views::common::widgets::{self, flag, text};
 use crate::views::learn::gallery;
 use crate::views::ring::members;
 use crate::views::settings::delete_dialogs;
 
-/// The question, and the button that answers it. *Push* and *Repair* have their own buttons.
+/// The question, and the filled button that answers it.
 #[component]
 pub(crate) fn NextStep() -> impl IntoView {
     let next = Memo::new(move |_| {
         let model = model();
         signals().changes.track();
-        let next = model.stage_suggestion();
-        next.filter(|next| !matches!(next, Suggestion::Push | Suggestion::RepairAll))
+        model.stage_suggestion()
     });
     let said = move |say: fn(&Suggestion) -> String| {
         text(move |_| next.with(|next| next.as_ref().map(say).unwrap_or_default()))
@@ -32,6 +32,7 @@ pub(crate) fn NextStep() -> impl IntoView {
         }
     });
     view! {
+        {question_views::slot(|views| (views.welcome_back)())}
         <div class="next-step">
             <p>{said(Suggestion::question)}</p>
             <button class="next" data-do="suggestion" aria-description=said(Suggestion::question)

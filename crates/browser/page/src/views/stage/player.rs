@@ -69,8 +69,8 @@ pub(crate) fn Player() -> impl IntoView {
             <button class="turn" data-do="next-sentence" aria-label="Next sentence" title="Next sentence" hidden=flag(is_early)
                 aria-disabled=inactive(|model| model.slowed().is_none() && (!model.shows_past() || model.shows_other_end())) on:click=act(|| send(PlayerCommand::Next))>"›"</button>
             <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>{choices.collect_view()}</select>
-            <span class="pace-state">{text(state)}</span>
             <button data-do="slow-skip" data-next=PAUSE hidden=flag(|model| model.slowed().is_none()) on:click=act(|| send(PlayerCommand::Skip))>"Skip"</button>
+            <span class="pace-state">{text(state)}</span>
             <button data-do="back-to-now" data-next=PAUSE hidden=flag(|model| !offers_present(model))
                 on:click=act(|| send(PlayerCommand::ShowPresent))>"Back to live"</button>
             <WhyButton />

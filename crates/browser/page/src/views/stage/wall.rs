@@ -1,12 +1,10 @@
 //! The button *Cut*, and the wall between the sides of a cut.
 
-use std::f64::consts::PI;
 use std::rc::Rc;
 
 use js_sys::Math;
 use leptos::html::Div;
 use leptos::prelude::*;
-use story::Suggestion;
 use web_sys::{Element, MouseEvent};
 
 use crate::model::Command;
@@ -17,10 +15,9 @@ use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, flag, item, list, text};
 use crate::views::ring::free_room::{self, Room};
 use crate::views::ring::geometry::{ASPECT, RADIUS, around, node_radius};
+use crate::views::ring::wall_geometry::outline;
 
-/// How far from the middle a wall ends, as a part of the stage's width.
-const OUTSIDE: f64 = 0.58;
-/// How far the size of a side stands from the wall, likewise.
+/// How far the size of a side stands from the wall, as a part of the stage's width.
 const LABEL_GAP: f64 = 0.1;
 /// The height of such a label, and how much wider than high it is, likewise.
 const LABEL_HEIGHT: f64 = 0.06;
@@ -35,16 +32,12 @@ pub(crate) fn CutButton() -> impl IntoView {
             send(Command::CutOrRepair);
         }
     });
-    let class = text(|model| {
-        let is_next = model.stage_suggestion() == Some(Suggestion::RepairAll);
-        if is_next { "cut-button next" } else { "cut-button" }.to_owned()
-    });
     let either = move |to_cut: &'static str, to_repair: &'static str| {
         text(move |model| if model.has_cuts() { to_repair } else { to_cut }.to_owned())
     };
     let is_useless = flag(|model| !model.can_take_sides() || model.shown().configuration().voters().count() < 2);
     view! {
-        <button class=class data-do=either("cut", "repair") hidden=is_useless on:click=press
+        <button class="cut-button" data-do=either("cut", "repair") hidden=is_useless on:click=press
             title=either("Cut the leader and a minority off from the other nodes", "Repair all links")>{either("Cut", "Repair")}</button>
     }
 }
@@ -89,35 +82,6 @@ fn clear_labels(layer: &Element) -> Option<bool> {
         has_moved |= room.nudge(&ring, &label, LABEL_WIDER, &|_| true);
     }
     Some(has_moved)
-}
-
-/// Returns the wall around a group as a path of SVG; with `is_closed`, the ground behind the wall.
-fn outline(group: Group, is_closed: bool) -> String {
-    let (middle, half) = group.angles();
-    let at = |angle: f64, radius: f64| {
-        let (x, y) = around(angle, radius, group.count);
-        format!("{x:.3} {y:.3}")
-    };
-    let bend = (group.depth() / Math::cos(half)).clamp(0.1, RADIUS);
-    let (from, to) = (middle - half, middle + half);
-    let inside = [at(from, bend), at(middle, group.depth()), at(to, bend)];
-    let wall = format!(
-        "M{}Q{} {}Q{} {}",
-        at(from, OUTSIDE),
-        inside[0],
-        inside[1],
-        inside[2],
-        at(to, OUTSIDE)
-    );
-    if is_closed {
-        format!(
-            "{wall}A{OUTSIDE} {OUTSIDE} 0 {} 0 {}Z",
-            u8::from(half > PI / 2.0),
-            at(from, OUTSIDE)
-        )
-    } else {
-        wall
-    }
 }
 
 /// Returns 1 for a group at the left or the right of the ring, and 0 for one at its top or bottom.

@@ -25,6 +25,7 @@ use crate::views::asking::what_if_button;
 use crate::views::common::dialog;
 use crate::views::common::screen::Slide;
 use crate::views::common::widgets::{self, act, flag, item, list, text};
+use crate::views::learn::lesson::dare;
 use crate::views::share::episode_link;
 use crate::views::share::introduction::IntroductionLine;
 use crate::views::stage::lit_sentence;
@@ -374,7 +375,7 @@ pub(crate) fn SideBySide() -> impl IntoView {
             </div>
             <div class="pair-controls">
                 <button data-do="pair-dare" hidden=flag(move |_| !is_dare()) on:click=dare>
-                    {text(|model| if model.shows_dare() { "Next rule" } else { "Try it yourself" }.to_owned())}
+                    {text(|model| if model.shows_dare() { dare::next_label() } else { "Try it yourself".to_owned() })}
                 </button>
                 <button data-do="pair-tie" hidden=flag(move |model| !can_tie(model)) title="Use the paper’s Raft in your own cluster, and fire all timers at once"
                     on:click=tie>"Try it live"</button>

@@ -7,8 +7,11 @@ use translation::{Catalogue, Translator};
 
 use super::*;
 use crate::state::learn::progress::short_name;
+use crate::state::learn::search::search;
 
 const TEXTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts");
+/// The line of the path under which the topics of the tools stand.
+const TOOLS: &str = "tools";
 
 fn read(path: &str) -> String {
     fs::read_to_string(format!("{TEXTS}/{path}")).unwrap()
@@ -49,11 +52,11 @@ impl Site {
 
     fn search(&self, query: &str) -> Vec<&str> {
         let translate = |english: &str| self.translator.text(english);
-        let found = self.cards.iter().filter(|(name, about)| {
+        let cards = self.cards.iter().map(|(name, about)| {
             let text = self.path.searched_text(name, about, &self.glossary, &translate);
-            has_words(&text, query)
+            (name.as_str(), text)
         });
-        found.map(|(name, _)| name.as_str()).collect()
+        search(cards.collect(), query).all
     }
 
     /// Checks that a query finds these cards, and at most a quarter of all.
@@ -74,7 +77,8 @@ fn every_card_stands_under_exactly_one_of_twelve_lessons_or_among_the_questions(
     let site = Site::new("en");
     let outline = site.path.outline(site.names());
     assert_eq!(outline.others, owned(&[]), "add these to www/texts/en/path.txt");
-    assert_eq!(site.path.lines.len(), site.cards.len() + 1, "a line too many");
+    let of_cards = site.path.lines.iter().take_while(|line| line.name != TOOLS);
+    assert_eq!(of_cards.count(), site.cards.len() + 1, "a line too many");
     let questions = site
         .cards
         .iter()
@@ -94,7 +98,12 @@ fn every_card_stands_under_exactly_one_of_twelve_lessons_or_among_the_questions(
 #[test]
 fn every_card_has_topics_and_each_key_is_in_the_glossary() {
     let site = Site::new("en");
-    for line in site.path.lines.iter().filter(|line| line.name != QUESTIONS) {
+    for line in site
+        .path
+        .lines
+        .iter()
+        .filter(|line| ![QUESTIONS, TOOLS].contains(&&*line.name))
+    {
         assert!(!line.topics.is_empty(), "{}", line.name);
         for topic in &line.topics {
             let is_known = topic.starts_with(char::is_uppercase) || site.glossary.word(topic).is_some();
@@ -192,6 +201,23 @@ fn everyday_phrases_find_their_lesson_in_both_languages() {
     }
     english.finds("electionTimeout", &["timers-and-slow-disks"]);
     assert!(english.search("why is a zebra?").is_empty());
+}
+
+#[test]
+fn the_words_of_a_student_find_a_card_even_if_none_has_all_of_them() {
+    let site = Site::new("en");
+    for (query, card) in [
+        ("who can be elected", "who-may-lead"),
+        ("safe to apply", "ask-what-committed"),
+        ("asymmetric partition", "one-way-cut"),
+        ("duplicate requests", "retries-and-reads"),
+        ("stale reply", "terms-and-votes"),
+        ("liveness", "timers-and-slow-disks"),
+        ("dare", "half-is-enough"),
+        ("snapshotting zebras", "snapshots"),
+    ] {
+        site.finds(query, &[card]);
+    }
 }
 
 #[test]

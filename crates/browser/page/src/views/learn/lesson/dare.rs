@@ -120,7 +120,7 @@ fn show_end_of_text() {
     }
 }
 
-/// Returns the line that counts the moves and the rules that are done.
+/// Returns the line that counts the dares that are won.
 pub(super) fn progress() -> impl IntoView {
     let done = Memo::new(|before: Option<&Vec<bool>>| {
         with_lesson(|view| match before {
@@ -135,11 +135,11 @@ pub(super) fn progress() -> impl IntoView {
             if is_done { "done" } else { "" }.to_owned()
         });
         let is_open = lesson_text(move |view| pressed(view.dare().is_some_and(|dare| dare.rule() == Some(rule))));
-        view! { <button class=class aria-label=format!("Rule {number}") aria-current=is_open on:click=act(move || send(Command::OpenDare(rule)))></button> }
+        view! { <button class=class aria-label=format!("Dare {number}") aria-current=is_open on:click=act(move || send(Command::OpenDare(rule)))></button> }
     });
     let count = text(move |_| {
         let count = current(done).into_iter().filter(|is_done| *is_done).count();
-        format!("{count} of {} rules done.", DARES.len())
+        format!("{count} of {} dares won.", DARES.len())
     });
     let is_uncounted = || lesson_flag(|view| view.dare().and_then(|dare| dare_without(dare.rule()?)).is_none());
     view! {
@@ -153,6 +153,12 @@ pub(super) fn progress() -> impl IntoView {
 pub(super) fn move_count(view: &LessonView) -> Option<String> {
     let (dare, score) = view.dare().zip(view.task.as_ref()?.score.as_ref())?;
     Some(format!("{} of {} moves", score.actions, dare.moves_max))
+}
+
+/// Returns the name of the button that follows a win.
+pub(crate) fn next_label() -> String {
+    let has_won_all = DARES.iter().all(|(_, name)| learning::bookmark(name).best.is_some());
+    if has_won_all { "All five rules" } else { "Next dare" }.to_owned()
 }
 
 fn proof_label(view: &LessonView) -> String {
@@ -170,6 +176,12 @@ pub(super) fn DareFoot() -> impl IntoView {
     let has_hint = |view: &LessonView| view.dare().is_some_and(|dare| shown_hints(view) < dare.hints.len());
     let has_solution = |view: &LessonView| view.task.iter().any(|task| task.hint.is_some());
     let lacks_proof = |view: &LessonView| view.dare().and_then(|dare| dare.harm?.leader()).is_some();
+    let has_won = Memo::new(|_| with_lesson(is_won));
+    Effect::new(move || {
+        if let Some(body) = has_won.get().then(|| browser::find(".lesson-body")).flatten() {
+            body.set_scroll_top(0);
+        }
+    });
     let hint = act(|| {
         let next = untrack(|| with_lesson(|view| (view.name.clone(), shown_hints(view) + 1)));
         HINTS.with(|hints| hints.set(next));
@@ -199,7 +211,7 @@ pub(super) fn DareFoot() -> impl IntoView {
                 on:click=act(|| question_views::call(|views| (views.copy_dare_link)()))>"Copy link"</button>
             <button data-do="dare-try" hidden=lesson_flag(move |view| !has_ended(view) || !is_solution(view)) data-next="[data-do=dare-hint]"
                 on:click=sending(LearnRequest::Restart)>"Try it yourself"</button>
-            <button data-do="dare-next" hidden=lesson_flag(move |view| !has_ended(view) || is_solution(view)) on:click=next>"Next rule"</button>
+            <button data-do="dare-next" hidden=lesson_flag(move |view| !has_ended(view) || is_solution(view)) on:click=next>{lesson_text(|_| next_label())}</button>
             <button data-do="dare-return" class="on" hidden=lesson_flag(|view| !view.is_elsewhere) on:click=sending(LearnRequest::Go(0))>"Return to step"</button>
         </div>
     }

@@ -52,5 +52,6 @@ fn picture(slide: &Slide, motion: f64) -> Picture<'_> {
         timeout_max: slide.still.timeout_max,
         read_since: None,
         lit: None,
+        actor: None,
     }
 }

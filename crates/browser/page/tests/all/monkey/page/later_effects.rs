@@ -69,6 +69,7 @@ impl Page {
             LaterEffect::ShowControls
             | LaterEffect::KeepSiteData
             | LaterEffect::ShowCard(..)
+            | LaterEffect::ShowStill(..)
             | LaterEffect::CopyLinkToLesson(..)
             | LaterEffect::StoreEditorOpen(_)
             | LaterEffect::FocusEditor(_)

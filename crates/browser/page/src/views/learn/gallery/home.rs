@@ -1,0 +1,112 @@
+//! The content of the gallery: its head, and below it the doors or a list. Also greets a visitor who returns.
+
+use leptos::prelude::*;
+
+use super::places::{Shown, Tool};
+use super::{close, doors, path};
+use crate::model::Command;
+use crate::shell::browser;
+use crate::shell::host::send;
+use crate::shell::learn::learning::{self, learning};
+use crate::shell::learn::learning_path;
+use crate::views::common::widgets::{self, Flag, Text, act, current};
+
+/// The situations that people look for by name.
+const SIGHTS: [(&str, &str); 4] = [
+    ("first-election", "an election"),
+    ("split-vote", "a tie"),
+    ("figure-8", "figure 8"),
+    (learning::SNAPSHOT_SITUATION, "a snapshot"),
+];
+
+/// All that the gallery shows.
+#[component]
+pub(crate) fn GalleryContent() -> impl IntoView {
+    let shown = Shown::new();
+    let show_home = move || {
+        shown.query.set(String::new());
+        shown.lists_all.set(false);
+    };
+    Effect::new(move |_| {
+        if learning().shows_gallery.get() {
+            learning_path::fetch();
+            // An old search would hide the next step.
+            show_home();
+        }
+    });
+    let back = act(move || {
+        show_home();
+        browser::focus("#gallery");
+    });
+    let heading: Text = Box::new(move || shown.doors.read().heading());
+    let status: Text = Box::new(move || status(shown));
+    let lacks_list: Flag = Box::new(move || !shown.lists_all.get() && shown.found.read().is_none());
+    // Tiles ask for their stills, so they exist only while they are seen.
+    let body = Memo::new(move |_| (learning().shows_gallery.get() && !shown.is_empty()).then(|| shown.shows_list()));
+    view! {
+        <div class="gallery-head">
+            <h2>{heading}</h2>
+            {doors::next_step(shown.doors)}
+            <input type="search" aria-label="Search the gallery" placeholder="Search" prop:value=move || shown.query.get()
+                on:input=widgets::on(move |event: web_sys::Event| shown.query.set(event_target_value(&event))) />
+            <button class="gallery-close" aria-label="Close the gallery" on:click=act(close)>"×"</button>
+        </div>
+        <div class="gallery-status">
+            <button class="quiet" data-do="home" hidden=lacks_list on:click=back>"‹ Back to the overview"</button>
+            <p role="status">{status}</p>
+        </div>
+        {move || body.get().map(|shows_list| if shows_list { path::all_cards(shown) } else { home(shown) })}
+    }
+}
+
+/// For a visitor who has begun something on an earlier day: the next step, in place of the tour's first.
+#[component]
+pub(crate) fn WelcomeBack() -> impl IntoView {
+    let has_returned = learning::has_bookmarks();
+    let is_due = Memo::new(move |_| {
+        let mut is_first =
+            widgets::flag(|model| model.is_untouched() && model.stage_suggestion().is_some() && !model.shows_lesson());
+        has_returned && is_first()
+    });
+    Effect::new(move || {
+        if is_due.get() {
+            learning_path::fetch();
+            send(Command::FetchCards);
+        }
+    });
+    let doors = Shown::new().doors;
+    let is_hidden: Flag = Box::new(move || !is_due.get() || doors.with(|it| !it.has_progress() || it.next().is_none()));
+    view! { <div class="next-step welcome-back" hidden=is_hidden><p>"Welcome back."</p>{doors::next_step(doors)}</div> }
+}
+
+fn home(shown: Shown) -> AnyView {
+    let tool = |tool: Tool| {
+        view! { <button class="quiet" data-do=tool.name() title=tool.summary() on:click=act(move || tool.open())>{tool.title()}</button> }
+    };
+    // The first two have tiles.
+    let tools = Tool::ALL.into_iter().skip(2).map(tool).collect_view();
+    view! {
+        {doors::doors(shown)}
+        <div class="gallery-foot">
+            <div><span>"Just watch:"</span>{SIGHTS.map(sight).collect_view()}</div>
+            <div><span>"Tools:"</span>{tools}</div>
+        </div>
+    }
+    .into_any()
+}
+
+fn sight((name, label): (&'static str, &'static str)) -> AnyView {
+    view! { <button class="quiet" data-sight=name on:click=act(move || send(Command::OpenNamedLesson(name.to_owned())))>{label}</button> }
+        .into_any()
+}
+
+/// Returns the result of the search.
+fn status(shown: Shown) -> String {
+    match current(shown.found) {
+        _ if shown.is_empty() => "The lessons are being fetched…".to_owned(),
+        Some(found) if found.all.is_empty() => "Nothing has these words.".to_owned(),
+        Some(found) if found.is_exact => format!("Found: {}", found.all.len()),
+        Some(found) => format!("Found with some of these words: {}", found.all.len()),
+        None => String::new(),
+    }
+}
