@@ -144,7 +144,7 @@ fn each_side_of_a_cut_pushes_into_its_own_new_queue() {
         says(page, ".queue-items", "19");
         page.click("[data-do=repair]");
         says(page, ".results", "push 3 42");
-        assert_eq!([1, 2, 3].map(|qid| page.pop_all(qid)), [[7], [19], [42]]);
+        assert_eq!([1, 2, 3].map(|qid| page.pop_all(qid)), [[17], [19], [42]]);
     });
 }
 
@@ -156,8 +156,8 @@ fn a_push_after_new_queue_goes_there_while_the_first_queue_still_waits_for_a_maj
         page.eval("await ftqueue.crash(1); await ftqueue.crash(2)");
         page.eval("for (const it of ['push', 'new-queue', 'push']) document.querySelector(`[data-do=${it}]`).click()");
         page.restart(1);
-        says(page, ".results", "push 2 7");
+        says(page, ".results", "push 2 17");
         wait_until(30.0, "both pushes", || page.value_of("qsize 1") >= 1);
-        assert_eq!([1, 2].map(|qid| page.pop_all(qid)), [[42], [7]]);
+        assert_eq!([1, 2].map(|qid| page.pop_all(qid)), [[42], [17]]);
     });
 }

@@ -204,7 +204,7 @@ fn found_without(rule: Rule) -> Scenario {
         stall.is_none()
     });
     let found = verdict.and_then(|verdict| Some(verdict.finding()?.scenario.clone()));
-    found.or(stall).expect(rule.name())
+    found.or(stall).unwrap_or_else(|| panic!("{rule:?}"))
 }
 
 #[test]
