@@ -1,4 +1,4 @@
-//! Shortens the story of a run that a search has found, and that is about the calls of clients.
+//! Shortens the story of a run that a search has found.
 //!
 //! A run of single steps tells each entry and each commit. Here most of them only prepare the queue or a client's session.
 
@@ -39,4 +39,10 @@ pub fn abridge(episodes: &mut [Episode]) {
         });
         episode.told_by_itself = None;
     }
+}
+
+/// Leaves out the actions of a script that have had no effect by the next one, such as a change of the members that must wait.
+pub fn drop_idle(episodes: &mut Vec<Episode>) {
+    let is_idle = |episode: &Episode| matches!(&episode.sentences[..], [told] if told.claim == Claim::Pending);
+    episodes.retain(|episode| episode.is_by_person() || !is_idle(episode));
 }

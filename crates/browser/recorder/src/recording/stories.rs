@@ -343,6 +343,9 @@ impl Recording {
                 .teller
                 .finish(until, violation_of(run).filter(|_| subject.is_violated)),
         };
+        if run.lacks_rule() {
+            story::abridged::drop_idle(&mut episodes);
+        }
         if run.has_calls_in_moves() {
             story::abridged::abridge(&mut episodes);
         }

@@ -124,7 +124,7 @@ impl Run {
     }
 
     /// Reports whether it is a scenario that shows what a rule is for. Other scenarios have too many faults and requests to tell each.
-    pub(super) fn lacks_rule(&self) -> bool {
+    pub(crate) fn lacks_rule(&self) -> bool {
         self.scenario.as_ref().is_some_and(Scenario::is_ablated)
     }
 

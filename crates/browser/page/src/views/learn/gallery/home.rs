@@ -64,8 +64,12 @@ pub(crate) fn GalleryContent() -> impl IntoView {
 pub(crate) fn WelcomeBack() -> impl IntoView {
     let has_returned = learning::has_bookmarks();
     let is_due = Memo::new(move |_| {
-        let mut is_first =
-            widgets::flag(|model| model.is_untouched() && model.stage_suggestion().is_some() && !model.shows_lesson());
+        let mut is_first = widgets::flag(|model| {
+            !model.has_person_acted()
+                && !model.shows_past()
+                && model.stage_suggestion().is_some()
+                && !model.shows_lesson()
+        });
         has_returned && is_first()
     });
     Effect::new(move || {
