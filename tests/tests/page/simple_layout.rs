@@ -86,7 +86,7 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
             ));
             assert!(counts[0].as_array().unwrap().len() <= 25, "{}", counts[0]);
             assert!(counts[1].as_u64().unwrap() <= 85, "{} words", counts[1]);
-            assert_eq!(counts[2], serde_json::json!(["Push an item"]));
+            assert_eq!(counts[2], serde_json::json!(["Push 42"]));
             assert_eq!(flaws(page), [""; 0]);
             for (name, role) in [
                 ("Command", "input"),

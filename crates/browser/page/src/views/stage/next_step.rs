@@ -9,8 +9,10 @@ use crate::model::Command;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
 use crate::views::asking::question_views;
+use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, flag, text};
 use crate::views::learn::gallery;
+use crate::views::queue::queue_box::push_label;
 use crate::views::ring::members;
 use crate::views::settings::delete_dialogs;
 
@@ -25,6 +27,10 @@ pub(crate) fn NextStep() -> impl IntoView {
     let said = move |say: fn(&Suggestion) -> String| {
         text(move |_| next.with(|next| next.as_ref().map(say).unwrap_or_default()))
     };
+    let label = Source::Page.text(move |screen| match next.get() {
+        Some(Suggestion::Push) => push_label(screen),
+        other => other.as_ref().map(Suggestion::label).unwrap_or_default(),
+    });
     // The second half of a double click would carry out the next suggestion.
     let accept = widgets::on(move |event: MouseEvent| {
         if let Some(next) = next.get_untracked().filter(|_| event.detail() < 2) {
@@ -34,10 +40,11 @@ pub(crate) fn NextStep() -> impl IntoView {
     view! {
         {question_views::slot(|views| (views.welcome_back)())}
         <div class="next-step">
-            <p>{said(Suggestion::question)}</p>
+            // On the first screen, the sentence is the question.
+            <p hidden=flag(|model| model.is_untouched())>{said(Suggestion::question)}</p>
             <button class="next" data-do="suggestion" aria-description=said(Suggestion::question)
                 data-next="[data-do=slow-pause]"
-                hidden=flag(move |_| next.read().is_none()) on:click=accept>{said(Suggestion::label)}</button>
+                hidden=flag(move |_| next.read().is_none()) on:click=accept>{label}</button>
         </div>
     }
 }
