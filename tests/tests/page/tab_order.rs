@@ -100,7 +100,7 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     wait_until(5.0, "a suggestion", || {
         // The suggestion depends on whether that node has led.
         let next = page
-            .eval("return document.querySelector('.next-step').textContent")
+            .eval("return document.querySelector('.next-step:not(.welcome-back)').textContent")
             .to_string();
         next.contains("Start Node 2") || next.contains("What if Node 2 misses them?")
     });
