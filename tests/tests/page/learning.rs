@@ -135,8 +135,12 @@ fn a_lesson_by_keyboard_alone() {
         page.click(".top .learn");
         says(page, "[data-lesson=when-the-leader-fails]", "✓ done");
         says(page, "#gallery", "You have finished 1 of 12 lessons.");
+        assert_eq!(
+            page.eval("return document.querySelector('[data-lesson=figure-8]') === null"),
+            true
+        );
         page.type_into("#gallery input[type=search]", "previous term");
-        says(page, "#gallery", "Found:");
+        says(page, "#gallery", "Found: 8");
         assert!(is_visible(page, "[data-lesson=figure-8]") && !is_visible(page, "[data-lesson=five-copies]"));
 
         // The next visit goes on from there.
