@@ -10,7 +10,7 @@ use crate::situations::{LEADER_CRASH, crash, with_ordinary_timers};
 
 /// The time with faults and calls, in milliseconds.
 const LASTS_MS: u64 = 1_600;
-/// Timers decide who leads, so a situation may need another seed.
+/// The number of seeds that are tried. Each can elect another leader, and a stall can depend on that.
 const SEEDS: u64 = 3;
 
 /// A cluster of three founders, and what happens to it.

@@ -59,7 +59,7 @@ pub(crate) fn GalleryContent() -> impl IntoView {
     }
 }
 
-/// For a visitor who has begun something on an earlier day: the next step, in place of the tour's first.
+/// Offers a returning visitor the next card. It replaces the first suggestion of the tour.
 #[component]
 pub(crate) fn WelcomeBack() -> impl IntoView {
     let has_returned = learning::has_bookmarks();
