@@ -66,7 +66,7 @@ try {
 const query = new URLSearchParams(location.search);
 const link = /^#(?:%20)*(run|episode|what-if)(=|%3D)/.exec(location.hash)?.[1];
 if (link) document.documentElement.dataset.link = link;
-const preset = [query.get("view"), (link === "run" || query.has("embed")) && "workbench", link && "simple", storedParts === null && storedPreset]
+const preset = [query.get("view"), query.get("embed") === "page" && "simple", (link === "run" || query.has("embed")) && "workbench", link && "simple", storedParts === null && storedPreset]
   .find((name) => name === "simple" || name === "workbench");
 document.documentElement.dataset.view = preset ?? "simple";
 document.documentElement.dataset.unfolded = { simple: "", workbench: "queue logs timeline tools" }[preset] ?? storedParts ?? "";

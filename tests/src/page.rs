@@ -389,6 +389,14 @@ impl Page {
         self.click(&format!("[aria-label={name:?}]"));
     }
 
+    /// Presses *Go on* or *Pause*, and waits until the player offers the other.
+    #[track_caller]
+    pub fn set_time_running(&self, runs: bool) {
+        let [before, after] = if runs { ["Go on", "Pause"] } else { ["Pause", "Go on"] };
+        self.click_text("[data-do=slow-pause]", before);
+        self.shows_within(5.0, "[data-do=slow-pause]", after);
+    }
+
     /// Clicks the element for this selector.
     #[track_caller]
     pub fn click(&self, selector: &str) {

@@ -198,6 +198,13 @@ fn slow_motion() {
         serde_json::from_value(measured).unwrap()
     };
     drive("?view=simple", |page| {
+        page.load("about:blank");
+        let empty_rate: f64 = serde_json::from_value(page.eval(
+            "const began = await new Promise(requestAnimationFrame);
+             for (let frames = 1; ; frames++) if (await new Promise(requestAnimationFrame) - began >= 5000) return frames / 5;",
+        ))
+        .unwrap();
+        page.go("?view=simple");
         page.leader_within(10.0);
         page.value_of("create_queue 7");
         page.eval("await ftqueue.timings()");
@@ -220,6 +227,10 @@ fn slow_motion() {
         figure("slow_motion_frames_per_s", rate);
         println!("slow motion, in seconds: pushes {pushes:.1?}, elections {elections:.1?}; {rate:.1} frames a second");
         println!("slow motion draws {frames} of the browser's {all} frames");
+        println!(
+            "that is {:.2} times the {empty_rate} frames a second of an empty page",
+            rate / empty_rate
+        );
     });
 }
 

@@ -138,7 +138,7 @@ fn a_repair_leaves_the_links_to_isolated_nodes_cut(page: &Page) {
 
 fn time_stands_steps_and_runs_slowly(page: &Page) {
     page.leader_within(20.0);
-    page.click_named("Pause");
+    page.set_time_running(false);
     let stood = eventually(2.0, "time is stopped", || {
         let (one, other) = (page.status().now_ms, page.status().now_ms);
         (one == other).then_some(one)
@@ -155,7 +155,7 @@ fn time_stands_steps_and_runs_slowly(page: &Page) {
             stepped - stood
         )
     });
-    page.click_named("Play");
+    page.set_time_running(true);
     let before = page.status();
     let rate = page.speed_during(200.0);
     assert!((0.08..0.12).contains(&rate), "a tenth of real time, not {rate:.3}");
@@ -217,17 +217,21 @@ fn a_link_is_cut_one_way(page: &Page) {
     let others: Vec<u8> = (1..=3).filter(|&id| id != leader).collect();
     let (low, high) = (leader.min(others[0]), leader.max(others[0]));
     let name = |state: &str| format!("Link Node {low} – Node {high}, {state}");
+    let direction = |from: u8| format!(".direction[data-from='{from}'] [data-do=cut-direction]");
+    let makes = |button: &str, state: &str| {
+        page.click(button);
+        wait_until(2.0, state, || page.names("button.link").contains(&name(state)));
+    };
     page.click_named(&name("open"));
-    page.click_named(&name("cut"));
-    page.click_named(&name(&format!("cut from Node {low} to Node {high}")));
-    page.click_named(&name(&format!("cut from Node {high} to Node {low}")));
-    wait_until(2.0, "the link is open again", || {
-        page.names("button.link").contains(&name("open"))
-    });
+    makes("[data-do=cut-link]", "cut");
+    makes(&direction(high), &format!("cut from Node {low} to Node {high}"));
+    makes("[data-do=cut-link]", "open");
+    makes(&direction(high), &format!("cut from Node {high} to Node {low}"));
+    makes(&direction(high), "open");
 
     // One node no longer receives the leader's messages, but the other one does, so writes still work.
-    page.click_named(&name("open"));
-    page.click_named(&name("cut"));
+    makes(&direction(low), &format!("cut from Node {low} to Node {high}"));
+    page.click("[data-do=close-card]");
     let qid = new_queue(page);
     page.value_of(&format!("push {qid} 1"));
     repair_links(page);

@@ -45,7 +45,8 @@ fn a_typed_line_gets_its_verdict_its_run_and_a_link() {
         assert_eq!(page.text(".change-code"), "is_up_to_date = their_term >= our_term");
         says(page, ".top > .ablated", "edited");
         says(page, ".story", "Raft would say no.");
-        page.click(".change-actions [data-do=same-moves]");
+        page.shows_within(120.0, ".guide", "And real Raft?");
+        page.click(".guide [data-do=same-moves]");
         page.find("#side-by-side[open]");
         page.click("[data-do=pair-close]");
         page.click("[data-do=share-change]");

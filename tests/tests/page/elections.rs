@@ -59,6 +59,7 @@ pub(crate) fn kill_leaders(page: &Page) {
 fn isolated_leader_serves_no_stale_read(page: &Page) {
     // With check-quorum, the old leader would step down before the reads.
     page.click_text("button", "Settings");
+    page.click("#settings-extensions summary");
     page.click("[data-feature=check_quorum]");
     close_dialog(page);
     let old = page.leader_within(ELECTION_SECONDS_MAX);

@@ -39,6 +39,7 @@ fn a_deaf_node_deposes_nobody_until_pre_vote_is_off() {
 
             page.choose(deaf, "Make deaf");
             page.click_text("button", "Settings");
+            page.click("#settings-extensions summary");
             page.click("[data-feature=pre_vote]");
             page.click("[data-feature=check_quorum]");
             page.type_into(".priorities input", "\u{e010}\u{e003}\u{e007}"); // 50 becomes 5.

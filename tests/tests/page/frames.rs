@@ -1,8 +1,8 @@
-//! Lessons where the page gets little: a sandbox, no storage, a slow machine.
+//! The page and its lessons where they get little: a frame, a sandbox, no storage, a slow machine.
 
-use tests::{Site, drive, drive_site, drive_without_site_data, wait_until};
+use tests::{Site, drive, drive_site, drive_without_site_data, eventually, wait_until};
 
-use crate::learning::says;
+use crate::learning::{says, says_in_passing};
 use crate::policy::serve_text;
 use crate::shared_page::IDLE;
 use crate::time::presses;
@@ -77,4 +77,28 @@ fn a_sign_stands_in_for_a_lesson_until_it_arrives() {
             assert_eq!(page.text(".lesson-opening"), "");
         },
     );
+}
+
+#[test]
+fn a_frame_of_a_course_has_its_three_nodes_and_push_and_the_logs_in_view() {
+    drive("?view=simple", |page| {
+        crate::simple_layout::first_screen(page);
+        page.eval("document.querySelector('[data-do=embed]').click()");
+        page.click("[data-do=frame-nodes] [value='3']");
+        let code = eventually(10.0, "the code of the frame", || {
+            let code = page.eval("return document.querySelector('#embed-dialog textarea').value");
+            code.as_str()
+                .filter(|code| code.contains("embed=page&amp;nodes=3"))
+                .map(str::to_owned)
+        });
+        page.resize(1200, 900);
+        page.load(&serve_text(format!("<div style='width: 700px'>{code}</div>")));
+        page.in_frame(|| {
+            crate::simple_layout::first_screen(page);
+            assert_eq!(page.names(".node[data-node]").len(), 3);
+            says_in_passing(page, ".pace-state", "Slow motion", || page.click("[data-do=push]"));
+            says(page, ".log-rows", "42");
+            crate::fitting::is_whole(page, ".node, .sentence, [data-do=push], .log-rows b");
+        });
+    });
 }

@@ -1,10 +1,12 @@
-//! No text and no pill covers a text, a pill or a node, at any sentence of the twelve lessons.
+//! No text and no pill covers a text, a pill or a node, at any sentence of the twelve lessons, a tie, a dare or a verdict.
 
 use std::collections::BTreeSet;
 
 use tests::{Page, drive, wait_until};
 
+use crate::fitting::is_whole;
 use crate::simple_layout::flaws;
+use crate::slow_motion::set_pace;
 
 /// Opens a lesson whose steps jump to their instants.
 pub(crate) fn open_lesson(page: &Page, query: &str) {
@@ -154,4 +156,62 @@ fn in_a_wide_window() {
 #[test]
 fn in_a_narrow_window() {
     nothing_overlaps(390, 844);
+}
+
+/// Looks at each sentence of the shown run. The nodes, the sentence and each log must be in view.
+fn flaws_of_each_sentence(page: &Page, what: &str) -> Vec<String> {
+    page.eval(WATCH_PILLS);
+    let (all, mut found) = (sentences(page), Vec::new());
+    assert!(all.len() > 3, "{what} tells only {all:?}");
+    for (position, sentence) in all.iter().enumerate() {
+        go_to_sentence(page, position);
+        until_arranged(page);
+        let (of_texts, (count, of_pills)) = (flaws(page), covered_by_pills(page));
+        assert!(count <= 3, "{what}, {sentence}: {count} pills");
+        assert!(page.names(".count:not(.minor)").len() <= 1, "{what}, {sentence}");
+        found.extend(
+            of_texts
+                .iter()
+                .chain(&of_pills)
+                .map(|flaw| format!("{what}, {sentence}: {flaw}")),
+        );
+        page.eval("scrollTo(0, 0)");
+        is_whole(page, ".node, .sentence, .side .log-rows b");
+    }
+    found
+}
+
+#[test]
+fn in_a_tie_a_dare_and_a_verdict() {
+    let mut found = Vec::new();
+    drive("?nodes=1", |page| {
+        for (width, height) in [(1440, 900), (1366, 650), (390, 844)] {
+            page.resize(width, height);
+            open_lesson(page, "view=simple&learn=split-vote");
+            while !has(page, "[data-do=lesson-next].leaves") {
+                next(page);
+            }
+            found.extend(flaws_of_each_sentence(page, &format!("a tie, {width} px")));
+
+            page.eval("localStorage.clear()");
+            open_lesson(page, "view=simple&learn=half-is-enough");
+            set_pace(page, "off");
+            for (selector, words) in crate::dares::MOVES {
+                page.click(selector);
+                crate::dares::waits_with(page, words);
+                until_arranged(page);
+                found.extend(flaws(page).iter().map(|flaw| format!("{words}, {width} px: {flaw}")));
+                is_whole(page, ".guide, .queue-items");
+            }
+            found.extend(flaws_of_each_sentence(page, &format!("a dare, {width} px")));
+
+            page.go("?view=simple&nodes=1&edit=is_up_to_date+%3D+their_term+%3E%3D+our_term");
+            page.click("[data-do=find-out]");
+            page.shows_within(120.0, "#story .change-answer", "Unsafe.");
+            page.eval("document.querySelector('[data-do=slow-skip]').click()");
+            page.shows_within(120.0, ".guide", "And real Raft?");
+            found.extend(flaws_of_each_sentence(page, &format!("a verdict, {width} px")));
+        }
+    });
+    assert!(found.is_empty(), "{found:#?}");
 }

@@ -149,7 +149,7 @@ fn a_lesson_by_keyboard_alone() {
         page.reload();
         says(page, ".welcome-back", "Go on: Five copies of one queue");
         page.click(".welcome-back button");
-        says(page, ".lesson", "Five computers");
+        says(page, ".lesson", "One computer");
     });
 }
 
@@ -216,6 +216,7 @@ fn a_lesson_and_a_panel_work_in_a_frame_of_another_site() {
         let size = page.eval("return parseFloat(getComputedStyle(document.querySelector('.lesson-body')).fontSize)");
         assert!(size.as_f64() >= Some(18.0), "{size}");
         page.eval("document.querySelector('[data-do=embed]').click()");
+        page.click("#embed-dialog [value=lesson]");
         let code = eventually(10.0, "the code of the frame", || {
             let code = page.eval("return document.querySelector('#embed-dialog textarea').value");
             code.as_str()
@@ -292,7 +293,7 @@ fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
 }
 
 #[test]
-fn a_snapshot_is_two_clicks_away_and_a_phone_shows_its_logs_below_the_text() {
+fn a_snapshot_is_two_clicks_away_and_a_phone_shows_its_logs_with_the_text() {
     drive("?view=simple&nodes=1", |page| {
         page.resize(1440, 900);
         page.click(".log-table .fold-button");
@@ -310,7 +311,6 @@ fn a_snapshot_is_two_clicks_away_and_a_phone_shows_its_logs_below_the_text() {
         says(page, "[data-do=lesson-next]", "Show the text");
         page.click("[data-do=lesson-next]");
         page.find(".sentence[data-prompt]");
-        page.tap(".to-logs");
         crate::fitting::is_whole(page, ".lesson .caption, .side .log-rows b");
     });
 }

@@ -16,6 +16,7 @@ mod engines;
 mod explanations;
 mod extensions;
 mod film;
+mod first_visit;
 mod fitting;
 mod folders;
 mod frames;

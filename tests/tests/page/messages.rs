@@ -6,8 +6,8 @@ use tests::{Page, drive, eventually, wait_until};
 use crate::opening::recorder_is_there;
 use crate::time::says;
 
-/// Clicks places on the ring until one of them is a message. Nodes and links at these places must not receive the
-/// clicks.
+/// Clicks places on the ring until one of them is a message. Nodes at these places must not receive the
+/// clicks. A link opens its card.
 const GRAB: &str = "
     const stage = document.querySelector('.ring-stage');
     const card = document.querySelector('#inside');
@@ -19,7 +19,7 @@ const GRAB: &str = "
         if (target.dispatchEvent(new MouseEvent('click', at))) continue;
             await ftqueue.timings();
             await new Promise(requestAnimationFrame);
-            return !card.hidden;
+            if (!card.querySelector('.directions')) return !card.hidden;
       }
       await new Promise(requestAnimationFrame);
     }
@@ -36,7 +36,7 @@ fn grabs(page: &Page) {
             return Some(());
         }
         page.click("[data-do=close-card]");
-        page.click_named("Play");
+        page.set_time_running(true);
         None
     });
 }
@@ -49,9 +49,9 @@ fn a_message_of_the_present_is_grabbed_and_dropped() {
         recorder_is_there(page);
         page.eval("const speed = document.querySelector('[aria-label=Speed]'); speed.value = -1.7; speed.dispatchEvent(new Event('input', { bubbles: true }))");
         grabs(page);
-        page.find("[aria-label=Play]"); // Time is stopped while it is selected.
+        page.shows_within(5.0, "[data-do=slow-pause]", "Go on"); // Time is stopped while it is selected.
         page.click_text("#inside button", "Drop it");
-        page.click_named("Play");
+        page.set_time_running(true);
         says(page, "search", "drop a message");
         page.shows_within(10.0, "#inside", "drop a message");
     });
@@ -73,7 +73,7 @@ const HOLD: &str = "
       const tip = document.querySelector('.tip').textContent;
       const [, sent_s, takes_ms] = tip.match(/AppendEntries.*sent at ([0-9.]+) s, arrives after ([0-9.]+) ms/) ?? [];
       if (!(sent_s * 1000 + takes_ms / 2 > now_ms)) continue;
-      document.querySelector('[aria-label=Play]').click();
+      document.querySelector('[data-do=slow-pause]').click();
       say('pointerdown', x, y);
       say('pointerup', x, y);
       await ftqueue.timings();
@@ -97,18 +97,17 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
             wait_until(20.0, "the leader sends it", || {
                 page.status().node(leader).last_index > before
             });
-            page.click_named("Pause");
-            page.find("[aria-label=Play]");
+            page.set_time_running(false);
             // This answer comes when the timeline has all that the nodes have done.
             page.eval(&format!("await ftqueue.why('role of node {leader}')"));
             if page.eval(HOLD) == Value::Bool(true) {
                 return Some(());
             }
-            page.click_named("Play");
+            page.set_time_running(true);
             None
         });
         wait_until(5.0, "time is stopped again", || page.status().rate == 0.0);
-        page.find("[aria-label=Play]");
+        page.shows_within(5.0, "[data-do=slow-pause]", "Go on");
         assert!(
             page.eval("return await ftqueue.past()").is_null(),
             "the present is shown"
@@ -121,7 +120,7 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
         wait_until(5.0, "the message is gone, while time is stopped", || {
             !page.text("#inside").contains("Drop it")
         });
-        page.click_named("Play");
+        page.set_time_running(true);
         says(page, "search", "drop a message");
         page.shows_within(10.0, "#inside", "drop a message");
     });

@@ -239,7 +239,7 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
 fn a_step_ends_with_the_sentence_of_its_instant() {
     drive("?nodes=1", |page| {
         for (lesson, sentence) in [
-            ("five-copies", "The new queue exists"),
+            ("five-copies", "42 joins the queue"),
             ("when-the-leader-fails", "42 joins the queue"),
         ] {
             open_lesson(page, &format!("view=simple&learn={lesson}"));
@@ -304,32 +304,37 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
     drive("?view=simple&learn=five-copies", |page| {
         page.resize(1440, 900);
         let walk = Walk::begin(page, "Five copies");
-        says(page, ".sentence[data-prompt]", "Five computers");
-        walk.press("Next");
+        let is_seen = |selector: &str| {
+            page.eval(&format!(
+                "return document.querySelector({selector:?}).checkVisibility({{ visibilityProperty: true }})"
+            )) == true
+        };
+        for (title, nodes) in [("One computer", 1), ("It crashes", 1), ("Five computers", 5)] {
+            page.shows_within(90.0, ".sentence[data-prompt]", title);
+            assert_eq!(page.names(".node[data-node]").len(), nodes);
+            assert!(!is_seen(".log-rows") && !is_seen(".episodes canvas") && !is_seen(".node-term"));
+            walk.press("Next");
+        }
         says(page, ".lesson-body", "Which node notes it first?");
         says(page, ".sentence", "What do you predict?");
-        walk.check("2 of 6");
-        assert!(
-            !page.text(".episode-titles").contains("42"),
-            "the timeline answers the question"
-        );
-        says_in_passing(page, ".sentence", "stores 42", || walk.press("Show answer"));
+        walk.check("4 of 8");
+        assert!(is_seen(".log-rows"));
+        says_in_passing(page, ".sentence", "stores 17", || walk.press("Show answer"));
         walk.stands();
         page.find(".seat.lit .node.leader");
         page.find(".log-row.leads .entries .lit");
-        says(page, ".episode-titles", "42");
-        walk.check("2 of 6");
+        walk.check("4 of 8");
         page.click("[data-do=previous-sentence]");
         says(page, "[data-do=slow-pause]", "Go on");
         page.click("[data-do=pace] [value=off]");
-        for (step, asks) in [("3 of 6", true), ("4 of 6", false), ("5 of 6", true), ("6 of 6", false)] {
+        for (step, asks) in [("5 of 8", true), ("6 of 8", false), ("7 of 8", true), ("8 of 8", false)] {
             walk.press("Next");
             says(page, ".lesson-head", step);
             if asks {
                 walk.press("Show answer");
                 page.find(".lesson-body .reply");
             }
-            if step != "6 of 6" {
+            if step != "8 of 8" {
                 walk.stands();
             }
             walk.check(step);
@@ -343,7 +348,7 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         page.value_of("create_queue 7");
         says(page, ".results", "7 is its label");
         page.click("[data-do=lesson-back]");
-        says(page, ".lesson-head", "5 of 6");
+        says(page, ".lesson-head", "7 of 8");
         wait_until(10.0, "no answer of the live cluster", || {
             page.eval("return document.querySelectorAll('.res-line').length") == 0
         });

@@ -25,7 +25,7 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
     eventually(SECONDS_MAX, heading, || {
         let told = page.eval(&format!(
             "const episode = [...document.querySelectorAll('.episode')].findLast((it) => it.querySelector('h4').innerText);
-             const is_over = document.querySelector('[data-do=slow-skip]').hidden && document.querySelector('button.next:not([hidden], .rules *, .change-verdict *, .change-actions *)');
+             const is_over = document.querySelector('[data-do=slow-skip]').hidden && document.querySelector(':is(.pace, .of-tour) button.next:not([hidden])');
              if (!is_over || !episode?.querySelector('h4').innerText.includes({heading:?})) return null;
              return [...episode.querySelectorAll('li span')].map((it) => it.textContent);"
         ));
@@ -248,7 +248,7 @@ fn slow_motion_gives_way_to_people_and_scripts() {
         let push_and_pause = || {
             page.eval(
                 "document.querySelector('[data-do=push]').click();
-                 document.querySelector('#play-button').click();",
+                 document.querySelector('[data-do=slow-pause]').click();",
             );
             says(page, "[data-do=slow-pause]", "Go on");
             wait_until(10.0, "slow motion", || is_slow(page));
@@ -353,7 +353,8 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
         collect_words(page);
         says_in_passing(page, ".pace-state", "A replay", || page.click(".episode-titles button"));
         wait_until(SECONDS_MAX, "the end of the replay", || !is_slow(page));
-        for word in ["pre-vote?", "would vote", "vote for me?", "yes"] {
+        assert!(!has_drawn(page, "pre-vote?") && !has_drawn(page, "would vote"));
+        for word in ["vote for me?", "yes"] {
             assert!(
                 has_drawn(page, word),
                 "{word} is not among {}",
@@ -364,7 +365,7 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
 
         // An action during a replay goes to the real cluster.
         page.eval(
-            "document.querySelector('.episode-titles button').click(); document.querySelector('#play-button').click()",
+            "document.querySelector('.episode-titles button').click(); document.querySelector('[data-do=slow-pause]').click()",
         );
         says(page, ".pace-state", "A replay");
         let follower = page.follower();
@@ -372,7 +373,7 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
         story_of(page, &format!("You crashed Node {follower}"));
         // The replay shows the node alive, so a click on it must not start it.
         page.eval(
-            "document.querySelector('.episode-titles button').click(); document.querySelector('#play-button').click()",
+            "document.querySelector('.episode-titles button').click(); document.querySelector('[data-do=slow-pause]').click()",
         );
         page.find(&format!("{}:not(.crashed)", node(follower)));
         page.click(&node(follower));
@@ -623,8 +624,7 @@ fn the_workbench_is_not_slowed_and_keeps_the_last_consequence_in_view() {
         assert!(!is_slow(page));
         wait_until(20.0, "the timeline stays at the election", || !follows());
         // While time runs, it would follow for less than a second, which can lie between two frames.
-        page.click_named("Pause");
-        page.find("[aria-label=Play]");
+        page.set_time_running(false);
         assert!(!follows());
         page.click(&node(leader));
         wait_until(10.0, "the timeline shows the next action", follows);

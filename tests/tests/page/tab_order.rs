@@ -59,6 +59,7 @@ fn missed(page: &Page) -> Value {
          const missed = [];
          for (const element of controls) {{
            if (element.matches('[tabindex]:not(button)')) continue; // This is a scrollable area.
+           if (element.matches('.skip')) continue; // Only a keyboard reveals it.
            element.scrollIntoView({{ block: 'nearest', inline: 'nearest' }});
            const {{ left, top, width, height }} = element.getBoundingClientRect();
            const [x, y] = [left + width / 2, top + height / 2];
@@ -100,7 +101,7 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     wait_until(5.0, "a suggestion", || {
         // The suggestion depends on whether that node has led.
         let next = page
-            .eval("return document.querySelector('.next-step:not(.welcome-back)').textContent")
+            .eval("return document.querySelector('.of-tour').textContent")
             .to_string();
         next.contains("Start Node 2") || next.contains("What if Node 2 misses them?")
     });

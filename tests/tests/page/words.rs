@@ -130,7 +130,7 @@ fn the_page_follows_clicks_the_focus_and_the_colours_of_the_system() {
 /// The system can turn dark while the page shows the past, where nothing else moves.
 fn the_timeline_follows_the_colours_of_the_system(page: &Page) {
     recorder_is_there(page);
-    page.click_named("Pause");
+    page.set_time_running(false);
     look(page, now_us(page) / 2);
     // The mean of all pixels would not do: it also depends on how much of the picture lies before the playhead.
     let theme_of_labels = || {
@@ -156,7 +156,7 @@ fn the_timeline_follows_the_colours_of_the_system(page: &Page) {
     page.eval("window.turnDark()");
     wait_until(5.0, "a dark picture", || theme_of_labels() == "dark");
     back_to_now(page);
-    page.click_named("Play");
+    page.set_time_running(true);
 }
 
 fn the_focus_stays_near_a_button_that_disables_itself(page: &Page) {
@@ -202,9 +202,9 @@ fn the_present_is_not_live_while_time_stands_still(page: &Page) {
     page.leader_within(10.0);
     let mode = |text: &str| page.shows_within(5.0, ".mode", text);
     mode("Live");
-    page.click_named("Pause");
+    page.set_time_running(false);
     mode("Stopped");
-    page.click_named("Play");
+    page.set_time_running(true);
     mode("Live");
 }
 

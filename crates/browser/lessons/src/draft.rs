@@ -110,7 +110,8 @@ pub fn phrases_for_nodes(moment: &Moment) -> Vec<(String, String)> {
         .collect()
 }
 
-/// Returns the lesson file of a draft. No text of the teacher becomes a line or a phrase of the script.
+/// Returns the lesson file of a draft. No text of the teacher becomes a line of the script, and the run fills in only
+/// `{the term}` and the [`ROLES`].
 pub fn file_of(draft: &Draft) -> String {
     let title = Some(one_line(&draft.title)).filter(|title| !title.is_empty());
     let mut file = line("title", title.as_deref().unwrap_or("Raft")) + &line("run", &draft.run);
@@ -140,7 +141,9 @@ fn answers(step: &DraftStep) -> String {
         } else {
             "right"
         };
-        caption(key, text) + "  " + &line("if", &sentence.text)
+        let (text, reply) = text.split_once('\n').unwrap_or((text, ""));
+        let because = (!one_line(reply).is_empty()).then(|| ["  ", &caption("because", reply)].concat());
+        caption(key, text) + "  " + &line("if", &sentence.text) + &because.unwrap_or_default()
     });
     match step.asks_for {
         None => String::new(),
@@ -166,7 +169,14 @@ fn after(at: Instant) -> String {
 }
 
 fn caption(key: &str, text: &str) -> String {
-    line(key, &text.replace('{', "{{"))
+    let mut parts = text.split('{');
+    let mut escaped = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let is_phrase =
+            (part.split_once('}')).is_some_and(|(inside, _)| inside == "the term" || ROLES.contains(&inside));
+        escaped.extend([if is_phrase { "{" } else { "{{" }, part]);
+    }
+    line(key, &escaped)
 }
 
 fn line(key: &str, text: &str) -> String {

@@ -3,7 +3,7 @@
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
 
-use page_protocol::{Area, LessonKind, Level, Permission};
+use page_protocol::{Area, LessonKind, Level, Permission, StagePart};
 use raft_core::{Edits, Feature, Features, Instant, PRIORITY_DEFAULT, PRIORITY_MAX, Rule, Rules};
 
 use crate::lesson::{Choice, Dare, Demand, Expected, FOUNDERS_MAX, Instruction, Lesson, Step, Task};
@@ -40,6 +40,14 @@ pub(crate) const AREAS: [(&str, Area); 8] = [
     ("console", Area::Console),
     ("verdict", Area::Verdict),
     ("load", Area::Load),
+];
+const STAGE_PARTS: [(&str, StagePart); 6] = [
+    ("logs", StagePart::Logs),
+    ("terms", StagePart::Terms),
+    ("timers", StagePart::Timers),
+    ("counts", StagePart::Counts),
+    ("roles", StagePart::Roles),
+    ("timeline", StagePart::Timeline),
 ];
 /// All kinds of actions, with their words in files.
 const PERMISSIONS: [(&str, Permission); 12] = [
@@ -153,6 +161,10 @@ impl Reader {
         while let Some(line) = self.next_if(|key| key != "step") {
             match (line.key, &mut step.task) {
                 ("say", _) => step.captions.push(self.caption(&line)?),
+                ("hide", _) => {
+                    let parts = line.text.split(',').map(|word| one_of(word, &STAGE_PARTS));
+                    step.hidden.extend(parts.collect::<Result<Vec<_>, _>>()?);
+                }
                 ("task", None) => {
                     // The names of the script mean nothing on the live cluster.
                     outside_task = live_features.map(|_| std::mem::take(&mut self.declared));

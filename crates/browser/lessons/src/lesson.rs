@@ -1,7 +1,7 @@
 //! A lesson as its file describes it, before any run.
 
 use node::protocol::AdminRequest;
-use page_protocol::{About, Area, GivenLogs, Permission};
+use page_protocol::{About, Area, GivenLogs, Permission, StagePart};
 use raft_core::{COMPACT_AFTER_ENTRIES, Edits, Features, Instant, PRIORITY_DEFAULT, Rules};
 use trace::{SimulatedFault, UserAction};
 
@@ -83,6 +83,8 @@ pub struct Step {
     pub title: String,
     /// What the learner has to do at the end of the script.
     pub task: Option<Task>,
+    /// The parts of the stage that it does not need yet.
+    pub hidden: Vec<StagePart>,
     pub(crate) line: usize,
     pub(crate) script: Script,
     pub(crate) expected: Option<Expected>,

@@ -35,7 +35,16 @@ const SCRIPT_KEYS: [&str; 19] = [
     "allow",
 ];
 /// These keys count only at the very start of a line. Older files can have their words in an indented text.
-const UNINDENTED_KEYS: [&str; 7] = ["logs", "extensions", "priorities", "needs", "source", "moves", "edit"];
+const UNINDENTED_KEYS: [&str; 8] = [
+    "logs",
+    "extensions",
+    "priorities",
+    "needs",
+    "source",
+    "moves",
+    "edit",
+    "hide",
+];
 /// Likewise, but a learner reads their text.
 const UNINDENTED_TEXT_KEYS: [&str; 2] = ["hold", "hint"];
 

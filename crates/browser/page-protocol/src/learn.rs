@@ -43,8 +43,8 @@ pub enum LearnRequest {
 /// A report for the gallery or the lesson panel.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum LearnReport {
-    /// The card of a file: its name and its texts.
-    Card(String, About),
+    /// The card of a file: its name and its texts. A file that cannot be read has none.
+    Card(String, Option<About>),
     /// The open lesson; `None` if there is none.
     Lesson(Option<Box<LessonView>>),
     /// The page has the story of the lesson's run, and can play it.
@@ -152,7 +152,7 @@ pub struct Stroke {
     pub path: String,
 }
 
-/// How far a learner has come. The page stores it between visits, so its fields must stay as they are.
+/// How far a learner has come. The page stores it between visits, so other fields need a new version of that format.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Bookmark {
     /// A checksum of the script. With another script, the answers and actions mean nothing.
@@ -165,6 +165,8 @@ pub struct Bookmark {
     pub attempt: Vec<(Instant, UserAction)>,
     /// The fewest actions that have solved the challenge, and the link to that run.
     pub best: Option<(u32, String)>,
+    /// Whether the learner has once done all steps, also those of an earlier script.
+    pub is_finished: bool,
 }
 
 /// The shown step of a lesson.
@@ -186,6 +188,10 @@ pub struct LessonView {
     pub captions: Vec<String>,
     /// What to light.
     pub lights: Lights,
+    /// The parts of the stage that this step does not need yet.
+    pub hidden: Vec<StagePart>,
+    /// Whether the learner starts again, because the lesson has changed since the last visit.
+    pub has_changed: bool,
     /// The extensions that the nodes use in this step.
     pub features: Features,
     /// The edits that they follow.
@@ -202,6 +208,11 @@ impl LessonView {
     /// Returns the position, if this is a dare.
     pub fn dare(&self) -> Option<&DareView> {
         self.task.as_ref()?.dare.as_ref()
+    }
+
+    /// Reports whether the step hides a part of the stage. Any other run or instant has all parts.
+    pub fn hides(&self, part: StagePart) -> bool {
+        !self.is_elsewhere && self.hidden.contains(&part)
     }
 
     /// Returns the question of the step, unless the learner has answered it.
@@ -355,4 +366,21 @@ pub enum Area {
     Verdict,
     /// The load generator.
     Load,
+}
+
+/// The parts of the stage that a step can hide.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StagePart {
+    /// The table of the logs.
+    Logs,
+    /// The numbers of terms.
+    Terms,
+    /// The arcs of the timers.
+    Timers,
+    /// The counts of votes and confirmations.
+    Counts,
+    /// The leader's star, and the words at running nodes.
+    Roles,
+    /// The timeline.
+    Timeline,
 }

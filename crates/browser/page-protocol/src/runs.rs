@@ -57,6 +57,8 @@ pub struct ShownNode {
     pub queues: QueuesSummary,
     /// The members to which its links are cut.
     pub cut: Vec<NodeId>,
+    /// The settings of its links to others, as far as they are known. [`ShownNode::cut`] decides which are cut.
+    pub links: Vec<(NodeId, netem::LinkSettings)>,
     /// The messages in flight to it.
     pub arriving: Vec<Arriving>,
     /// What its last step before this instant changed, in words.
@@ -78,6 +80,7 @@ impl ShownNode {
             },
             queues: QueuesSummary::default(),
             cut: Vec::new(),
+            links: Vec::new(),
             arriving: Vec::new(),
             changed: Vec::new(),
         }

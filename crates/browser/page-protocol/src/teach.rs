@@ -104,7 +104,7 @@ pub struct DraftStep {
     pub asks_for: Option<AnswerKind>,
     /// The question. It is asked at the instant of the previous step.
     pub question: String,
-    /// For [`AnswerKind::Choice`]: each text, with the sentence that says the same to the run.
+    /// For [`AnswerKind::Choice`]: each text, with the sentence that says the same to the run. A second line of the text is the reply to that choice.
     pub choices: Vec<(String, Sentence)>,
     /// For [`AnswerKind::Node`]: the phrase for the right nodes.
     pub right_nodes: String,

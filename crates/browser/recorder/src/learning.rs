@@ -81,10 +81,11 @@ impl Learning {
     }
 
     fn describe(&mut self, recording: &mut Recording, file: LessonFile) {
-        match open_lesson::read(&file) {
-            Ok(lesson) => report(recording, LearnReport::Card(file.name, lesson.about)),
-            Err(why) => recording.notify(open_lesson::refusal(&file.name, &why)),
-        }
+        let read = open_lesson::read(&file).inspect_err(|why| recording.notify(open_lesson::refusal(&file.name, why)));
+        report(
+            recording,
+            LearnReport::Card(file.name, read.ok().map(|lesson| lesson.about)),
+        );
     }
 
     fn open_lesson(&mut self, recording: &mut Recording, file: LessonFile, bookmark: Bookmark) {
@@ -149,6 +150,7 @@ impl Learning {
         }
         (open.bookmark.step, open.judge, open.judged_until) = (step, None, None);
         open.runs_on = false;
+        open.has_changed &= step == 0;
         let before = step.checked_sub(1).map(|before| open.played.steps[before as usize].at);
         let (is_live, is_challenge, from) = (open.has_live_task(), open.is_challenge(), open.step().1.from);
         if !is_live && !is_challenge && open.open_question().is_none() {

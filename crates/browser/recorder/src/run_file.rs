@@ -89,7 +89,8 @@ const BUILD_BYTES_MAX: usize = 64;
 const MAGIC: [u8; 4] = *b"FTQR";
 /// The version of the format. What earlier versions lack:
 ///
-/// - version 21: edited runs;
+/// - version 22: the delay and the loss of a single link in the journal;
+/// - version 21: also edited runs;
 /// - version 20: also the names that a person has given the nodes;
 /// - version 19: also the runs before a rollback, calls that wait their turn, and cancelled changes of the members;
 /// - version 18: also servers that go on after their folders were put back;
@@ -110,7 +111,7 @@ const MAGIC: [u8; 4] = *b"FTQR";
 /// - version 3: also the messages in flight at the start of each branch;
 /// - version 2: also the compared run;
 /// - version 1, which is not read any more: also the build and the hash. The session ids of its nodes have no random part.
-const VERSION: u8 = 22;
+const VERSION: u8 = 23;
 const WITH_GUESSES: u8 = 12;
 const WITHOUT_REVISION: u8 = 4;
 const WITHOUT_FRAMES: u8 = 3;

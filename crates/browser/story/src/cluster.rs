@@ -121,6 +121,8 @@ pub struct Node {
     pub isolated: bool,
     /// The nodes that it cannot send messages to, because that direction of the link is cut.
     pub cut: Vec<NodeId>,
+    /// The delay and the loss of its links to others. Known only for past instants.
+    pub links: Vec<(NodeId, netem::LinkSettings)>,
     /// The messages in flight to it. Known only for past instants.
     pub arriving: Vec<Arriving>,
     /// What changed on it since the instant that was shown before.
@@ -459,6 +461,7 @@ impl Node {
             paused: false,
             isolated: false,
             cut: Vec::new(),
+            links: Vec::new(),
             arriving: Vec::new(),
             changed: Vec::new(),
         }
@@ -475,6 +478,7 @@ impl Node {
             log: node.log.entries,
             queues: node.queues,
             cut: node.cut,
+            links: node.links,
             arriving: node.arriving,
             changed: node.changed,
             ..Node::new(node.id)

@@ -180,6 +180,16 @@ impl Story {
         &self.episodes
     }
 
+    /// Reports whether all rules are on, and nothing is lost.
+    fn has_held(&self, cluster: &Cluster) -> bool {
+        !self.ledger.is_doubtful() && cluster.follows_raft()
+    }
+
+    /// Reports whether Raft has held so far, and the person has opened no dare.
+    pub fn may_offer_dare(&self, cluster: &Cluster) -> bool {
+        self.has_held(cluster) && !self.tried.has_tried_dare()
+    }
+
     /// Returns the one thing to try next. Returns `None` while an episode is open, nodes start, or an election is due.
     pub fn suggestion(&self, cluster: &Cluster) -> Option<Suggestion> {
         let lengthen = self.slow_trip_ms.map(Suggestion::LengthenTimers);
@@ -188,8 +198,9 @@ impl Story {
             .between(Instant::NEVER, Instant::NEVER)
             .find(|flight| flight.is_held());
         let release = held.map(|flight| Suggestion::Release(flight.id, flight.to));
-        let has_held = !self.ledger.is_doubtful() && cluster.follows_raft();
-        let next = lengthen.or(release).or_else(|| self.tried.next(cluster, has_held));
+        let next = lengthen
+            .or(release)
+            .or_else(|| self.tried.next(cluster, self.has_held(cluster)));
         let is_call = matches!(
             next,
             Some(Suggestion::Push | Suggestion::PushMany(..) | Suggestion::Pop)

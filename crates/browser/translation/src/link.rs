@@ -24,9 +24,8 @@ pub enum Target<'a> {
     TypedLogs(&'a str),
     /// The files of another Raft, with these Base64 characters.
     RaftLogs(&'a str),
-    /// One part of the page in a frame, with the settings in the sender's address. A lesson of the gallery, if one is
-    /// named, replaces the run in that address.
-    Frame(&'a str, Option<&'a str>),
+    /// A frame, with these settings and those in the sender's address. A lesson or an edit among them replaces the run in that address.
+    Frame(&'a [(&'a str, &'a str)]),
     /// The whole page of which a frame shows a part.
     WholePage,
 }
@@ -56,9 +55,12 @@ impl Link {
                 (String::new(), ["logs=", &logs].concat())
             }
             Target::RaftLogs(base64) => (String::new(), ["raft-logs=", base64].concat()),
-            Target::Frame(part, None) => (settings(own_query, &[("embed", part)]), own_fragment.to_owned()),
-            Target::Frame(part, Some(name)) => {
-                (settings(own_query, &[("embed", part), ("learn", name)]), String::new())
+            Target::Frame(fields) => {
+                let keeps_run = fields.iter().all(|(name, _)| !matches!(*name, "learn" | "edit"));
+                (
+                    settings(own_query, fields),
+                    if keeps_run { own_fragment } else { "" }.to_owned(),
+                )
             }
             Target::WholePage => (settings(own_query, &[]), own_fragment.to_owned()),
         };
@@ -98,7 +100,10 @@ fn settings(query: &str, added: &[(&str, &str)]) -> String {
     let is_kept = |field: &&str| {
         let name = field.split('=').next().unwrap_or_default();
         // Other browsers do not have the clusters of this one.
-        !matches!(name, "" | "embed" | "cluster" | "down") && added.iter().all(|(new, _)| *new != name)
+        let unfolds_calm_page = name == "view" && added.contains(&("embed", "page"));
+        !matches!(name, "" | "embed" | "cluster" | "down")
+            && !unfolds_calm_page
+            && added.iter().all(|(new, _)| *new != name)
     };
     let mut fields: Vec<String> = query.split('&').filter(is_kept).map(str::to_owned).collect();
     fields.extend(added.iter().map(|(name, value)| format!("{name}={}", encoded(value))));

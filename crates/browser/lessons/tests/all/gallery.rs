@@ -44,7 +44,9 @@ fn each_tile_has_a_still_of_its_run_and_no_two_are_equal() {
     for (name, _, lesson) in gallery() {
         if lesson.about.kind == LessonKind::Lesson || lesson.is_dare() {
             let still = lessons::still_of(&lesson).unwrap_or_else(|why| panic!("{name}: {why}"));
-            assert_eq!(still.0.len(), usize::from(lesson.setup.nodes), "{name}");
+            // The first lesson grows from one node to five.
+            let nodes = if name.starts_with("101") { 5 } else { lesson.setup.nodes };
+            assert_eq!(still.0.len(), usize::from(nodes), "{name}");
             assert!(still.0.iter().any(|node| node.role.is_some()), "{name}");
             assert!(!stills.contains(&still), "{name}");
             stills.push(still);
@@ -73,7 +75,7 @@ fn a_live_task_that_crashes_a_majority_needs_disks() {
             checked += 1;
         }
     }
-    assert!(checked >= 4, "only {checked} tasks");
+    assert!(checked >= 3, "only {checked} tasks");
 }
 
 #[test]

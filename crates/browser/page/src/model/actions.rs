@@ -147,6 +147,7 @@ impl Model {
     /// Does what a suggestion says.
     pub(super) fn follow_suggestion(&mut self, suggestion: Suggestion) {
         let features = self.options().features;
+        self.guided.followed += 1;
         match suggestion {
             Suggestion::Push => self.push(),
             Suggestion::PushMany(_, count) => (0..count).for_each(|_| self.push()),

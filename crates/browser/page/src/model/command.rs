@@ -48,6 +48,17 @@ pub enum Command {
     DeafenOrHeal(NodeId),
     /// Cuts or repairs links.
     ChangeLinks(Vec<LinkChange>),
+    /// Sets the delay and the loss of one direction of a link of the live cluster.
+    TuneLink {
+        /// The sender's end.
+        from: NodeId,
+        /// The receiver's end.
+        to: NodeId,
+        /// The shortest time that a message takes, in milliseconds.
+        delay_ms: u64,
+        /// The chance that a message is lost, in percent.
+        loss_percent: u64,
+    },
     /// Repairs all links.
     RepairAll,
     /// Cuts the network in halves, or repairs it if a link is cut.
@@ -232,6 +243,12 @@ impl Model {
             Command::IsolateOrRejoin(id) => self.isolate_or_rejoin(id),
             Command::DeafenOrHeal(id) => self.deafen_or_heal(id),
             Command::ChangeLinks(changes) => self.change_links(changes),
+            Command::TuneLink {
+                from,
+                to,
+                delay_ms,
+                loss_percent,
+            } => self.tune_link(from, to, delay_ms, loss_percent),
             Command::RepairAll => self.repair_all(),
             Command::CutOrRepair => self.cut_or_repair(),
             Command::SetStanding(id, goal) => self.set_standing(id, goal),

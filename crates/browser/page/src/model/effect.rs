@@ -170,7 +170,7 @@ pub enum LaterEffect {
     /// Fetches the files of the gallery, and answers with [`super::LaterInput::Lessons`].
     FetchLessons,
     /// Adds a card to the gallery.
-    ShowCard(String, About),
+    ShowCard(String, Option<About>),
     /// Gives the card with this name its still.
     ShowStill(String, page_protocol::Still),
     /// Opens a lesson with [`super::Command::OpenLesson`] and its stored bookmark.

@@ -116,6 +116,12 @@ impl Fleet {
         }
     }
 
+    /// Returns the settings of one direction of a link.
+    pub(super) fn link(&self, from: NodeId, to: NodeId) -> Option<LinkSettings> {
+        let link = self.links.iter().find(|link| (link.from, link.to) == (from, to));
+        link.map(|link| link.settings)
+    }
+
     /// Returns the nodes to which this node's messages are cut off.
     pub(super) fn cut_from(&self, id: NodeId) -> Vec<NodeId> {
         let cut = self.links.iter().filter(|link| link.from == id && link.settings.cut);
@@ -252,14 +258,14 @@ impl Model {
         reported.min().unwrap_or(self.now)
     }
 
-    /// Cuts or repairs one direction of a link, and informs both ends.
-    pub(super) fn tell_link_ends(&mut self, from: NodeId, to: NodeId, cut: bool) {
+    /// Changes one direction of a link, and informs both ends.
+    pub(super) fn tell_link_ends(&mut self, from: NodeId, to: NodeId, change: &dyn Fn(&mut LinkSettings)) {
         let mut links = self.fleet.links.iter_mut();
         let Some(link) = links.find(|link| link.from == from && link.to == to) else {
             return;
         };
-        link.settings.cut = cut;
-        let settings = link.settings;
+        change(&mut link.settings);
+        let (settings, cut) = (link.settings, link.settings.cut);
         self.send_to_node(from, ToNode::SetLink { peer: to, settings });
         self.send_to_node(to, ToNode::SetInbound { peer: from, cut });
     }

@@ -1,6 +1,6 @@
 //! How often the page draws. It shares the computer with the nodes, so it draws no more often than necessary:
 //!
-//! - At slow speeds and in slow motion, it draws every frame.
+//! - At slow speeds and in slow motion, it draws the ring in every frame, and all else when it changes or ten times a second.
 //! - While only time passes, it draws 20 frames a second.
 //! - While the cluster only exchanges heartbeats that are too quick for the eye, it *dozes*: it draws four frames a second. While
 //!   nothing moves, it dozes and draws none. Any change wakes it at once.
@@ -9,6 +9,7 @@
 //!   drawing takes processor time from the nodes.
 
 use super::Model;
+use crate::state::ring::resting::{Beat, last_beat};
 
 /// The duration of one frame of the screen, in wall milliseconds.
 const FRAME_MS: f64 = 16.0;
@@ -37,6 +38,17 @@ impl Model {
     /// Reports whether nothing but the recorder's reports shows that time passes.
     pub fn hides_time(&self) -> bool {
         self.is_calm() && self.clients.are_idle()
+    }
+
+    /// Reports whether the stage shows the present at full speed, to a person who wants to see motion.
+    pub fn is_at_rest(&self) -> bool {
+        let is_seen = !self.browser.is_hidden && !self.browser.prefers_reduced_motion && !self.shows_gallery();
+        is_seen && self.is_calm() && self.slowed().is_none()
+    }
+
+    /// Returns the heartbeat that the stage at rest shows next.
+    pub fn resting_beat(&self) -> Option<Beat> {
+        self.is_at_rest().then(|| last_beat(&self.live, self.now))?
     }
 
     /// Reports whether the Workers' reports of heartbeats can wait while the page dozes.

@@ -106,6 +106,12 @@ impl Model {
         }
     }
 
+    /// Reports whether a pre-vote that succeeds has no words. A lesson uses pre-votes only if it is about them.
+    pub fn hides_pre_votes(&self) -> bool {
+        let is_taught = self.lesson().as_ref().is_some_and(|view| !view.is_live);
+        !self.is_unfolded(Part::Tools) && !is_taught
+    }
+
     /// Reports whether the page still holds controls back, because a person has done nothing and has not unfolded the queue.
     pub fn is_untouched(&self) -> bool {
         !self.is_unfolded(Part::Queue) && !self.shows_past() && !self.has_person_acted()

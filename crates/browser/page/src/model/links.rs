@@ -1,7 +1,8 @@
-//! Cuts and repairs links.
+//! Cuts, repairs and slows links.
 
 use netem::LinkSettings;
 use raft_core::NodeId;
+use story::journal::{Author, Setting, ToldAct};
 use trace::UserAction;
 
 use super::Model;
@@ -74,17 +75,62 @@ impl Model {
         }
     }
 
+    /// Returns the delay and the loss of one direction of a link at the shown instant, if these are known.
+    pub fn link(&self, from: NodeId, to: NodeId) -> Option<LinkSettings> {
+        if !self.shows_past() {
+            return self.fleet.link(from, to);
+        }
+        let mut links = self.shown().node(from)?.links.iter();
+        links.find(|(peer, _)| *peer == to).map(|(_, link)| *link)
+    }
+
+    /// Returns the directions of links whose delay or loss differs from that of most. A lesson speaks of its own.
+    pub fn unusual_links(&self) -> Vec<(NodeId, NodeId)> {
+        let (nodes, mut all) = (self.shown().members(), Vec::new());
+        for &from in nodes.iter().filter(|_| !self.shows_lesson()) {
+            let known = nodes.iter().filter_map(|&to| Some((to, self.link(from, to)?)));
+            all.extend(known.map(|(to, link)| ((from, to), (link.delay_us, link.loss))));
+        }
+        let is_usual = |values: &(u64, f64)| 2 * all.iter().filter(|(_, other)| other == values).count() >= all.len();
+        let usual = all.iter().map(|(_, values)| *values).find(is_usual);
+        let unusual = all
+            .iter()
+            .filter(|(_, values)| usual.is_some_and(|usual| usual != *values));
+        unusual.map(|(ends, _)| *ends).collect()
+    }
+
+    /// Reports whether a person can set the delay and the loss of a link now.
+    pub fn can_tune_links(&self) -> bool {
+        !self.shows_past() && !self.shows_lesson()
+    }
+
+    /// Sets the delay and the loss of one direction of a link of the live cluster.
+    pub(super) fn tune_link(&mut self, from: NodeId, to: NodeId, delay_ms: u64, loss_percent: u64) {
+        if self.can_tune_links() && self.fleet.link(from, to).is_some() {
+            let setting = Setting::Link {
+                from,
+                to,
+                delay_ms,
+                loss_percent,
+            };
+            self.note_act(Author::Person, ToldAct::Set(setting));
+            self.tell_link_ends(from, to, &|link| {
+                (link.delay_us, link.loss) = (delay_ms * 1_000, loss_percent as f64 / 100.0);
+            });
+        }
+    }
+
     fn act_on_link(&mut self, from: NodeId, to: NodeId, cut: bool) {
         let settings = LinkSettings {
             cut,
-            ..self.settings.link()
+            ..self.link(from, to).unwrap_or(self.settings.link())
         };
         self.act(UserAction::SetLink { from, to, settings });
     }
 
     /// Cuts or repairs one direction of a link of the live cluster.
     pub(super) fn set_cut(&mut self, from: NodeId, to: NodeId, cut: bool) {
-        self.tell_link_ends(from, to, cut);
+        self.tell_link_ends(from, to, &|link| link.cut = cut);
         self.show_cuts_of(from);
         let (low, high) = (from.min(to), from.max(to));
         let text = match (self.live.is_cut(low, high), self.live.is_cut(high, low)) {

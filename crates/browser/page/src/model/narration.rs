@@ -75,6 +75,7 @@ impl Model {
     pub(super) fn note_action(&mut self, action: JournalAction) -> ActionId {
         let is_click = action.author == Author::Person && !self.narration.live.joins(action.author, &action.acts[0]);
         if is_click {
+            self.count_click();
             self.end_instant();
         }
         let id = self.narration.live.act(self.now, action);

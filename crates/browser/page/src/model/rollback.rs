@@ -147,7 +147,7 @@ impl Model {
             if cut || self.live.is_cut(from, to) {
                 self.note_act(Author::Page, ToldAct::Link { from, to, cut });
             }
-            self.tell_link_ends(from, to, cut);
+            self.tell_link_ends(from, to, &|link| link.cut = cut);
         }
         self.show_cuts_of(from);
     }

@@ -10,7 +10,42 @@ use trace::UserAction;
 use super::Model;
 use crate::state::stage::live_story::StoryInput;
 
+/// After so many clicks of their own, a person is offered a dare.
+const OWN_CLICKS_FOR_DARE: u32 = 5;
+/// The offer stays for so many further clicks. After them, the guide mends the cluster again.
+const REFUSALS_MAX: u32 = 3;
+
+/// How a person uses the guide.
+#[derive(Default)]
+pub(super) struct Guided {
+    /// The clicks on the live cluster.
+    clicks: u32,
+    /// Those among them that have followed the guide.
+    pub(super) followed: u32,
+    /// Those that were made while the guide offered a dare.
+    refusals: u32,
+}
+
 impl Model {
+    /// Counts a click that is about to act on the live cluster.
+    pub(super) fn count_click(&mut self) {
+        self.guided.refusals += u32::from(self.offers_dare_to_clicker() && self.suggestion().is_some());
+        self.guided.clicks += 1;
+    }
+
+    /// Reports whether the person only clicks around, and so may never reach the dare at the end of the tour.
+    fn offers_dare_to_clicker(&self) -> bool {
+        let Guided {
+            clicks,
+            followed,
+            refusals,
+        } = self.guided;
+        clicks.saturating_sub(2 * followed) >= OWN_CLICKS_FOR_DARE
+            && refusals < REFUSALS_MAX
+            && self.may_ask_recorder().is_ok()
+            && self.live_story().may_offer_dare(&self.live)
+    }
+
     /// Reports whether *You* can stand on one side of a cut. In a lesson other than a dare, calls reach all nodes.
     pub fn can_take_sides(&self) -> bool {
         self.lesson().is_none() || self.shows_dare()
@@ -129,6 +164,9 @@ impl Model {
     /// Returns the one thing to try next on the stage. At a cut, that is first a push on each side.
     pub fn stage_suggestion(&self) -> Option<Suggestion> {
         let next = self.suggestion();
+        if next.is_some() && self.offers_dare_to_clicker() {
+            return Some(Suggestion::TakeRule);
+        }
         let is_at_cut = next == Some(Suggestion::RepairAll) || (self.console.waits_at_cut && !self.shows_past());
         if is_at_cut && self.can_take_sides() {
             self.live_story()

@@ -10,12 +10,16 @@ use crate::model::Input;
 
 /// The shortest time between two updates of the texts while only time passes, in wall milliseconds.
 const TEXT_MS: f64 = 250.0;
+/// In slow motion, the shortest time between two frames that draw more than the ring, in wall milliseconds.
+const WHOLE_MS: f64 = 100.0;
 /// How long after the last change the page begins to doze, in wall milliseconds.
 const LIVELY_MS: f64 = 1_000.0;
 /// The pause between two frames while the page dozes, in wall milliseconds. The clock must be read this often.
 const DOZE_MS: i32 = node::clock::WAKE_MS_MAX as i32;
 /// The attribute of the root while no frame is due. A transition of the style sheet can still run, and ask for a frame at its end.
 const STILL: &str = "data-still";
+
+type Painter = Box<dyn Fn()>;
 
 /// What is drawn in each frame, and when.
 #[derive(Default)]
@@ -34,7 +38,10 @@ struct Frames {
     rests: Cell<Option<u32>>,
     /// Whether the root has [`STILL`].
     is_still: Cell<bool>,
-    painters: RefCell<Vec<Box<dyn Fn()>>>,
+    /// The wall time of the last frame that has called all painters, in milliseconds.
+    whole_wall_ms: Cell<f64>,
+    /// The painters, each with whether it draws something that moves quickly.
+    painters: RefCell<Vec<(Painter, bool)>>,
 }
 
 fn frames() -> &'static Frames {
@@ -67,7 +74,12 @@ fn set_still(is_still: bool) {
 
 /// Calls `paint` in each frame in which something may have changed.
 pub(crate) fn on_frame(paint: impl Fn() + 'static) {
-    frames().painters.borrow_mut().push(Box::new(paint));
+    frames().painters.borrow_mut().push((Box::new(paint), false));
+}
+
+/// Like [`on_frame`], and also in the frames of slow motion in which only messages and timers move.
+pub(crate) fn on_every_frame(paint: impl Fn() + 'static) {
+    frames().painters.borrow_mut().push((Box::new(paint), true));
 }
 
 /// Draws a frame if anything has changed, and schedules the next. The browser requests no frames for a hidden page.
@@ -75,10 +87,21 @@ pub(crate) fn draw() {
     let (frames, began_wall_ms) = (frames(), wall_ms());
     host::input(Input::Frame);
     let is_moving = model().shows_passing_time();
-    if frames.touched.take() {
+    let is_touched = frames.touched.take();
+    if is_touched {
         frames.touched_wall_ms.set(began_wall_ms);
     }
     tell_whether_dozing();
+    if is_moving && !is_touched && model().slowed().is_some() && began_wall_ms - frames.whole_wall_ms.get() < WHOLE_MS {
+        frames
+            .painters
+            .borrow()
+            .iter()
+            .filter(|(_, is_quick)| *is_quick)
+            .for_each(|(paint, _)| paint());
+        return browser::after_frame(move || draw_next(wall_ms() - began_wall_ms));
+    }
+    frames.whole_wall_ms.set(began_wall_ms);
     let changed = frames.changed.take();
     if changed {
         count(signals().changes);
@@ -90,7 +113,7 @@ pub(crate) fn draw() {
         return doze_without_frames();
     }
     set_still(false);
-    for paint in frames.painters.borrow().iter() {
+    for (paint, _) in frames.painters.borrow().iter() {
         paint();
     }
     let is_lively = frames.changed.get() || began_wall_ms - frames.touched_wall_ms.get() < LIVELY_MS;

@@ -66,8 +66,13 @@ pub(crate) fn address_says(name: &str, value: &str) -> bool {
 
 /// Reports whether the address contains this field.
 pub(crate) fn address_has(name: &str) -> bool {
+    address_value(name).is_some()
+}
+
+/// Returns the value of a field of the address.
+pub(crate) fn address_value(name: &str) -> Option<String> {
     let address = browser::window().location().search().unwrap_or_default();
-    fields(&address).iter().any(|(known, _)| known == name)
+    (fields(&address).into_iter()).find_map(|(known, value)| (known == name).then_some(value))
 }
 
 /// Returns the fields of an address: names and values.

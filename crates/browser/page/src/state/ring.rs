@@ -5,3 +5,5 @@ pub mod captions;
 pub mod count;
 pub mod cuts;
 pub mod lasso;
+pub mod pre_votes;
+pub mod resting;

@@ -78,7 +78,8 @@ const OTHERS: &[(&str, &[&str])] = &[
     ("lang", &[]),
     ("cluster", &[]),
     ("learn", &[]),
-    ("embed", &["cluster", "logs", "timeline", "console", "lesson"]),
+    ("edit", &[]),
+    ("embed", &["page", "cluster", "logs", "timeline", "console", "lesson"]),
     ("hall", &["on"]),
     ("down", &[]),
 ];

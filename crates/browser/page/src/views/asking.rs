@@ -63,7 +63,7 @@ pub(super) fn meant() -> ArcRwSignal<Vec<LogCell>> {
 }
 
 /// Returns a part of the card of *Why?*, or its default while the card is closed. A view that calls this follows the card.
-pub(super) fn with_why<T: Default>(look: impl FnOnce(&Why) -> T) -> T {
+pub(crate) fn with_why<T: Default>(look: impl FnOnce(&Why) -> T) -> T {
     signals().why.track();
     model().why().map(look).unwrap_or_default()
 }

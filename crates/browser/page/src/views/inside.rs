@@ -1,7 +1,8 @@
-//! The cards: the inside of a node, an entry or a message, and the answer to *Why?*. All have the [`parts`] in common.
+//! The cards: the inside of a node, an entry, a link or a message, and the answer to *Why?*. All have the [`parts`] in common.
 
 mod entry;
 mod instant;
+mod link;
 mod message;
 mod node;
 mod parts;
@@ -32,6 +33,7 @@ enum Subject {
     Cluster,
     Node(NodeId),
     Entry(NodeId, LogIndex),
+    Link(NodeId, NodeId),
     /// The lines that the timeline has for an event, and the message if it is one.
     Event(EventCard, Option<SentMessage>),
 }
@@ -60,29 +62,30 @@ pub(crate) fn Inside() -> impl IntoView {
         Subject::Cluster => entry::commit(None),
         Subject::Node(id) => node::body(id),
         Subject::Entry(id, index) => entry::body(id, index),
+        Subject::Link(one, other) => link::body(one, other),
         Subject::Event(card, sent) => {
             let in_general = card.in_general.map(|it| parts::in_general(&it, String::new()));
             (parts::paragraphs(card.lines), in_general, sent.map(message::body)).into_any()
         }
     };
     // The buttons of an entry stay while they lead to its neighbours, so they keep the focus.
-    let kind = Memo::new(move |_| std::mem::discriminant(&*subject.read()));
-    let chosen = move || match subject.get() {
-        Subject::Node(id) => Some(id),
-        _ => None,
-    };
-    let actions = move || {
-        kind.with(|_| ());
-        match subject.get_untracked() {
-            Subject::Node(_) => chosen().map(node::actions).into_any(),
-            Subject::Entry(..) => entry::actions(),
-            Subject::Event(..) => message::actions(),
-            Subject::Nothing | Subject::Cluster => ().into_any(),
-        }
+    let acted_on = Memo::new(move |_| match subject.get() {
+        Subject::Entry(..) => Subject::Entry(NodeId(0), LogIndex::ZERO),
+        Subject::Event(..) => Subject::Event(EventCard::default(), None),
+        subject => subject,
+    });
+    let actions = move || match acted_on.get() {
+        Subject::Entry(..) => entry::actions(),
+        Subject::Link(one, other) => link::actions(one, other),
+        Subject::Event(..) => message::actions(),
+        Subject::Node(id) => node::actions(id),
+        Subject::Nothing | Subject::Cluster => ().into_any(),
     };
     let is_folded = flag(|model| !model.is_unfolded(Part::Timeline));
     let body = view! { <div>{body}</div><div class="of-instant" hidden=is_folded><InstantPanel /></div> };
-    parts::frame("card", title, parts::close, body.into_any(), actions.into_any())
+    // The actions come first, so that a keyboard reaches them without passing every value.
+    let actions = view! { <div class="card-actions">{actions}</div> }.into_any();
+    parts::frame("card", title, parts::close, [actions, body.into_any(), ().into_any()])
 }
 
 fn subject(model: &Model) -> Subject {
@@ -98,6 +101,7 @@ fn subject(model: &Model) -> Subject {
             .map_or(Subject::Cluster, |leader| Subject::Node(leader.id)),
         Selection::Node(id) => Subject::Node(id),
         Selection::Entry(id, index) => Subject::Entry(id, index),
+        Selection::Link(one, other) => Subject::Link(one, other),
         Selection::Message(sent) => Subject::Event(EventCard::default(), Some(sent)),
         Selection::Event { card, .. } => {
             signals().panel.track();

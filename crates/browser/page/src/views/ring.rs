@@ -1,7 +1,7 @@
 //! The ring: buttons for nodes and links, on top of the picture that [`painter`] draws.
 //!
 //! Three things can lie under a click. A line drawn around nodes ([`lasso`]) comes first, then a message
-//! ([`message_clicks`]), then the nodes and links of this file.
+//! ([`message_clicks`]), then the nodes and links of this file. A link takes clicks also where its button is not shown.
 
 pub(crate) mod free_room;
 pub(crate) mod geometry;
@@ -14,12 +14,14 @@ pub(crate) mod node_buttons;
 pub(crate) mod notes;
 pub(crate) mod painter;
 pub(crate) mod picture;
+pub(crate) mod resting;
 pub(crate) mod wall_geometry;
 
 use std::cell::{Cell, RefCell};
 
 use js_sys::Math;
 use leptos::prelude::*;
+use page_protocol::StagePart;
 use raft_core::{LogIndex, NodeId, Role, Term};
 use story::behind::{SnapshotWatch, behind};
 use story::cluster::{Cluster, Node, RunState};
@@ -39,7 +41,7 @@ use crate::state::glossary::words;
 use crate::state::inside::selection::Selection;
 use crate::state::ring::availability::deposed_leader;
 use crate::state::ring::captions::{Caption, CaptionClaim, caption};
-use crate::state::stage::halves::LinkChange;
+use crate::state::ring::pre_votes::will_pass_pre_vote;
 use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
 use geometry::{ASPECT, DRAWN_MAX, LARGE_MAX, centre_of, node_radius};
@@ -316,44 +318,15 @@ fn LinkHandle(source: Source, one: NodeId, other: NodeId, count: usize) -> impl 
         }
         .to_owned()
     });
-    let sign = source.text(move |screen| {
-        match cut(screen) {
-            (false, false) => "",
-            (true, true) => "//",
-            (true, false) => "/ ▸",
-            (false, true) => "◂ /",
-        }
-        .to_owned()
-    });
-    let title = source.text(move |screen| {
-        format!(
-            "{}. Click to cut it both ways, then one way, then the other way, then to repair it.",
-            name(screen)
-        )
-    });
     let is_unused = source.flag(move |screen| {
         [one, other]
             .iter()
             .any(|id| screen.cluster.node(*id).is_some_and(Node::is_removed))
     });
-    let turn = act(move || {
-        let (there, back) = match source.peek(cut) {
-            (false, false) => (true, true),
-            (true, true) => (true, false),
-            (true, false) => (false, true),
-            (false, true) => (false, false),
-        };
-        send(Command::ChangeLinks(vec![LinkChange {
-            one,
-            other,
-            cuts_there: there,
-            cuts_back: back,
-        }]));
-    });
+    let is_chosen = flag(move |_| asking::is_card_open() && signals().selected.get() == Selection::Link(one, other));
     view! {
-        <button class=class prop:style=style hidden=is_unused data-word="link" aria-label=source.text(name) title=title on:click=turn>
-            <span aria-hidden="true">{sign}</span>
-        </button>
+        <button class=class prop:style=style hidden=is_unused data-word="link" data-chosen=is_chosen aria-label=source.text(name)
+            title="Cut this link, or slow it" on:click=act(move || asking::open_card(Selection::Link(one, other)))></button>
     }
 }
 
@@ -368,7 +341,10 @@ fn caption_of(screen: &Screen, id: NodeId) -> Caption {
     let all_wait = cluster
         .nodes()
         .all(|node| node.role().is_none_or(|role| role == Role::Follower));
-    let shows_timers = !screen.is_calm() && (is_asked || all_wait);
+    let shows_timers = !screen.is_calm() && (is_asked || all_wait) && !screen.hides(StagePart::Timers);
+    if screen.hides_pre_votes() && will_pass_pre_vote(cluster, node) {
+        return Caption::default();
+    }
     let mut caption = caption(cluster, node, shows_timers.then(|| screen.at()));
     // The words "old leader" would give an answer away.
     let is_open = screen.lesson(|it| it.open_question().is_some()) == Some(true);

@@ -13,7 +13,7 @@ use leptos::prelude::*;
 use page_protocol::Request;
 use raft_core::Rules;
 
-pub(crate) use self::change_verdict::{RunActions, RunVerdict};
+pub(crate) use self::change_verdict::{RunActions, RunGuide, RunVerdict};
 use super::asking::question_views;
 use super::common::widgets::{self, act, flag, panel_text, pressed, text};
 use crate::model::Model;

@@ -36,53 +36,46 @@ pub(crate) fn Settings() -> impl IntoView {
                 <h2 id="settings-title" tabindex="-1" autofocus>"Settings"</h2>
                 <button data-do="start-over-now" hidden=browser::processes().is_some() on:click=act(|| { close(SETTINGS); open(START_OVER); })>"Start over"</button>
             </div>
-            <LanguageChoice />
-            <ClusterSettings />
-            <h3 id="settings-timers" tabindex="-1">"Timers"</h3>
-            <p class="hint" hidden=flag(|model| !model.shows_past())>"Timers and network are those of the live cluster, whatever the page shows."</p>
-            <Number name="election_min" />
-            <Number name="election_max" />
-            <Number name="heartbeat" />
-            <div class="presets" role="group" aria-label="Presets of timers">
-                <button on:click=act(|| preset((150, 300), 50))>"150–300 ms, as in the paper"</button>
-                <button on:click=act(|| preset((1_000, 5_000), 250))>"1–5 s, to watch"</button>
-            </div>
-            <div hidden=flag(|model| model.shows_past() || !model.can_split_vote())>
-                <p class="hint">"Random timers make a split vote rare. To see one, use the paper’s Raft and fire all timers at once:"</p>
-                <div class="presets">
-                    <button data-do="split-vote" on:click=act(|| { close(SETTINGS); send(Command::SplitVote); })>"Split the vote"</button>
+            <div class="settings-groups">
+                <div><PageSettings /></div>
+                <div>
+                    <h3 id="settings-timers" tabindex="-1">"Timers"</h3>
+                    <p class="hint" hidden=flag(|model| !model.shows_past())>"Timers and network are those of the live cluster, whatever the page shows."</p>
+                    <div class="presets" role="group" aria-label="Presets of timers">
+                        <button data-do="split-vote" title="Fire all timers at once" hidden=flag(|model| model.shows_past() || !model.can_split_vote())
+                            on:click=act(|| { close(SETTINGS); send(Command::SplitVote); })>"Split the vote"</button>
+                        <button on:click=act(|| preset((150, 300), 50))>"150–300 ms, as in the paper"</button>
+                        <button on:click=act(|| preset((1_000, 5_000), 250))>"1–5 s, to watch"</button>
+                    </div>
+                    <Number name="election_min" /><Number name="election_max" /><Number name="heartbeat" />
+                    <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>{text(move |_| warning().unwrap_or_default())}</p>
                 </div>
+                <div>
+                    <h3>"Network"</h3>
+                    <div class="presets" role="group" aria-label="Presets of the network">
+                        <button on:click=act(|| set_network(Chosen::default().delay_ms, 0.0))>"Good"</button>
+                        <button on:click=act(|| set_network(Chosen::default().delay_ms, 30.0))>"Lossy"</button>
+                        <button on:click=act(|| set_network(200.0, 0.0))>"Slow"</button>
+                        <button on:click=act(|| set_network(VERY_SLOW_MS, 0.0))>"Very slow"</button>
+                    </div>
+                    <Number name="delay" /><Number name="jitter" /><Number name="loss" />
+                </div>
+                <div>
+                    <h3>"Nodes"</h3>
+                    <label class="row"><span>"When the page opens"</span>
+                        <select aria-label="When the page opens" on:change=widgets::on(|event| {
+                            let all = event_target_value(&event) == "all";
+                            send(Command::ChangeSettings(settings_with(|settings| settings.start_all = all)));
+                        })>
+                            <option value="all" selected=move || settings.with(|settings| settings.start_all)>"start all nodes"</option>
+                            <option value="none" selected=move || settings.with(|settings| !settings.start_all)>"start none"</option>
+                        </select>
+                    </label>
+                    <Number name="snapshot" />
+                    <p class="hint">"Applies when a node starts next. After the same number of entries once more, the node deletes the entries that the snapshot replaces. A follower that lacks them receives the snapshot (Raft §7)."</p>
+                </div>
+                <ExtensionSettings />
             </div>
-            <h3>"Network"</h3>
-            <Number name="delay" />
-            <Number name="jitter" />
-            <Number name="loss" />
-            <div class="presets" role="group" aria-label="Presets of the network">
-                <button on:click=act(|| set_network(Chosen::default().delay_ms, 0.0))>"Good"</button>
-                <button on:click=act(|| set_network(Chosen::default().delay_ms, 30.0))>"Lossy"</button>
-                <button on:click=act(|| set_network(200.0, 0.0))>"Slow"</button>
-                <button on:click=act(|| set_network(VERY_SLOW_MS, 0.0))>"Very slow"</button>
-            </div>
-            <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>{text(move |_| warning().unwrap_or_default())}</p>
-            <h3>"Logs"</h3>
-            <Number name="snapshot" />
-            <p class="hint">"Applies when a node starts next. After the same number of entries once more, the node deletes the entries that the snapshot replaces. A follower that lacks them receives the snapshot (Raft §7)."</p>
-            <ExtensionSettings />
-            <h3>"Time"</h3>
-            <label class="row"><span>"Slow motion"</span>
-                <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| signals().tempo.get() != Tempo::Full
-                    on:change=widgets::on(|event| send(Command::SetTempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full }))) />
-            </label>
-            <p class="hint">"After each of your actions, the cluster runs slowly until the consequence has ended."</p>
-            <h3>"Keys"</h3>
-            <label class="row"><span>"Single-letter keys"</span>
-                <input type="checkbox" aria-label="Single-letter keys" prop:checked=move || settings.with(|settings| settings.single_keys)
-                    on:change=widgets::on(|event| {
-                        let on = event_target_checked(&event);
-                        send(Command::ChangeSettings(settings_with(|settings| settings.single_keys = on)));
-                    }) />
-            </label>
-            <p class="hint">"When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."</p>
             <div class="dialog-buttons">
                 <button on:click=act(restore_defaults)>"Defaults"</button>
                 // A field that loses the focus can show a warning, which would move this button away before the click ends.
@@ -111,13 +104,15 @@ pub(super) fn are_timers_too_short(model: &Model) -> bool {
         && (settings.outlasts_timers() || !matches!(headline(model.shown()), Headline::Leads { .. }))
 }
 
+/// What people change most.
 #[component]
-fn ClusterSettings() -> impl IntoView {
+fn PageSettings() -> impl IntoView {
     let settings = signals().settings;
     let here = model().founders();
     let chosen = RwSignal::new(here);
     view! {
-        <h3>"Cluster"</h3>
+        <h3>"This page"</h3>
+        <LanguageChoice />
         <label class="row"><span>"Nodes"</span>
             <select aria-label="Nodes" disabled=browser::processes().is_some() on:change=widgets::on(move |event| {
                 chosen.set(event_target_value(&event).parse().unwrap_or(here));
@@ -126,15 +121,17 @@ fn ClusterSettings() -> impl IntoView {
             </select>
             <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || other_cluster::change_founders(chosen.get_untracked()))>"Change"</button>
         </label>
-        <p class="hint">"To grow or shrink this cluster, use Add node and Remove. They are at the ring, or on the card of a node (⋯). Another number here opens another cluster, founded by so many nodes. This cluster keeps its logs, and the page reloads."</p>
-        <label class="row"><span>"When the page opens"</span>
-            <select aria-label="When the page opens" on:change=widgets::on(|event| {
-                let all = event_target_value(&event) == "all";
-                send(Command::ChangeSettings(settings_with(|settings| settings.start_all = all)));
-            })>
-                <option value="all" selected=move || settings.with(|settings| settings.start_all)>"start all nodes"</option>
-                <option value="none" selected=move || settings.with(|settings| !settings.start_all)>"start none"</option>
-            </select>
+        <p class="hint" hidden=flag(move |_| chosen.get() == here)>"The page reloads with another cluster of this size, and this one keeps its logs. To grow or shrink this one, use the card of a node (⋯)."</p>
+        <label class="row" title="After each of your actions, the cluster runs slowly until the consequence has ended."><span>"Slow motion"</span>
+            <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| signals().tempo.get() != Tempo::Full
+                on:change=widgets::on(|event| send(Command::SetTempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full }))) />
+        </label>
+        <label class="row" title="When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."><span>"Single-letter keys"</span>
+            <input type="checkbox" aria-label="Single-letter keys" prop:checked=move || settings.with(|settings| settings.single_keys)
+                on:change=widgets::on(|event| {
+                    let on = event_target_checked(&event);
+                    send(Command::ChangeSettings(settings_with(|settings| settings.single_keys = on)));
+                }) />
         </label>
     }
 }

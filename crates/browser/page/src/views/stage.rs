@@ -27,9 +27,10 @@ use self::player::Player;
 use self::sentence::StageSentence;
 pub(super) use self::sentence::lit_sentence;
 pub(super) use self::story::StoryPanel;
-pub(super) use self::wall::{CutButton, Walls};
+pub(super) use self::wall::{CornerCut, Walls};
 pub(super) use self::you::You;
 use super::asking::what_if_button::WhatIfButton;
+use super::common::focus::SkipButton;
 use super::common::widgets::flag;
 use crate::shell::browser;
 use crate::shell::frames;
@@ -47,7 +48,8 @@ pub(super) fn StageFoot() -> impl IntoView {
         let has_episode = model.shows_past() || model.has_person_acted() || model.is_unfolded(Part::Tools);
         !has_episode || model.may_ask_recorder().is_err()
     });
-    view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep /></div> }
+    view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep /></div>
+    <SkipButton label="Go to the story" to=".episode.current li.shown [data-at]" or=".reading :is(.story, .lesson-body)" /> }
 }
 
 /// Starts to show the parts that are needed.

@@ -1,4 +1,4 @@
-//! The colours of terms can be read, and differ from each other and from the colours that have a meaning.
+//! The colours of terms can be read, and differ from each other and from the colours that have a meaning. Type has one scale.
 
 type Colour = [f64; 3];
 
@@ -107,4 +107,21 @@ fn a_term_is_readable_on_each_background() {
             }
         }
     }
+}
+
+#[test]
+fn no_style_sheet_has_a_font_size_in_pixels_of_its_own() {
+    let www = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../www");
+    let files = ["", "later", "questions"].map(|folder| std::fs::read_dir(www.join(folder)).unwrap());
+    let sheets = (files.into_iter().flatten().map(|file| file.unwrap().path()))
+        .filter(|path| path.extension() == Some("css".as_ref()));
+    let mut sizes = 0;
+    for path in sheets {
+        for after in std::fs::read_to_string(&path).unwrap().split("font-size: ").skip(1) {
+            let size = after.split([';', '}']).next().unwrap().trim();
+            assert!(!size.ends_with("px"), "{}: {size} is not on the scale", path.display());
+            sizes += 1;
+        }
+    }
+    assert!(sizes > 50);
 }

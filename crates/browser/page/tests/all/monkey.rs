@@ -6,6 +6,7 @@
 mod calls;
 mod cases;
 mod findings;
+mod first_visit;
 mod moves;
 mod own_dares;
 mod page;

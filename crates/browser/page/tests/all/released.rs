@@ -76,7 +76,7 @@ fn the_link_of_a_dare_plays_both_runs_up_to_the_step_that_the_rule_refuses() {
 fn a_dare_that_was_won_counts_as_won() {
     let keys = read_json(WITH_DARE, "dare-local-storage.json");
     let stored = keys["ftqueue-lesson-half-is-enough"].as_str().unwrap();
-    let bookmark = progress::restored(stored).expect("the bookmark is read");
+    let bookmark = progress::restored("half-is-enough", stored).expect("the bookmark is read");
     let tab = told_lessons::open_at("413-half-is-enough", bookmark);
     assert_eq!(progress::text(&tab.lesson.about, &tab.lesson.bookmark), "★ solved in 3");
     assert!(matches!(

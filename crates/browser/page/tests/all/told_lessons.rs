@@ -75,7 +75,7 @@ fn a_step_is_told_up_to_its_question_and_goes_on_after_the_answer() {
 #[test]
 fn the_story_draws_no_conclusion_before_a_question_and_tells_each_call() {
     let mut tab = open("101-five-copies");
-    learn(&mut tab, LearnRequest::Go(4));
+    learn(&mut tab, LearnRequest::Go(6));
     assert!(text(&checked_story(&mut tab)).trim_end().ends_with("have crashed."));
     learn(&mut tab, LearnRequest::Answer(NO_ANSWER));
     assert!(text(&checked_story(&mut tab)).contains("3 of 5 nodes are a majority."));
@@ -99,7 +99,7 @@ fn a_step_plays_its_own_episodes_and_of_many_only_the_last() {
     };
     let mut tab = open("101-five-copies");
     assert_eq!(played(&mut tab), None, "the step begins at its end");
-    learn(&mut tab, LearnRequest::Go(1));
+    learn(&mut tab, LearnRequest::Go(3));
     learn(&mut tab, LearnRequest::Answer(NO_ANSWER));
     assert_eq!(played(&mut tab), Some(1));
     let count = played(&mut open("213-figure-7")).unwrap();

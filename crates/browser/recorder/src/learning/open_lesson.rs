@@ -26,6 +26,8 @@ pub(crate) struct OpenLesson {
     /// The actions of the whole script.
     pub(crate) script: TimedActions,
     pub(crate) bookmark: Bookmark,
+    /// Whether the learner had begun another script, and has not gone on with this one.
+    pub(crate) has_changed: bool,
     /// The run that shows the script as far as the learner has come.
     pub(crate) run: Option<RunId>,
     /// The runs from the line `run:`, each with the notes that it came with.
@@ -86,10 +88,13 @@ impl OpenLesson {
 
     /// Returns a played lesson that has no run yet.
     pub(crate) fn of_played(file: LessonFile, lesson: Lesson, played: Played, bookmark: Bookmark) -> OpenLesson {
+        let was_begun = bookmark.step > 0 || !bookmark.attempt.is_empty();
+        let (script, bookmark) = (bookmark.script, fitting(bookmark, &played));
         OpenLesson {
             file,
             par: 0,
-            bookmark: fitting(bookmark, &played),
+            has_changed: was_begun && bookmark.script != script && !bookmark.is_finished && bookmark.best.is_none(),
+            bookmark,
             script: Vec::new(),
             recorded: BTreeMap::new(),
             shown_before: (LIVE, None),
@@ -152,6 +157,7 @@ impl OpenLesson {
         if self.answer().is_none() {
             self.bookmark.done.push((self.bookmark.step, answer));
         }
+        self.bookmark.is_finished |= !self.is_challenge() && self.bookmark.done.len() >= self.played.steps.len();
     }
 
     pub(crate) fn excerpt(&self) -> Excerpt {
@@ -190,6 +196,8 @@ impl OpenLesson {
             task: self.judge.as_ref().map(|judge| judge.view.clone()),
             captions,
             lights: lights.clone(),
+            hidden: step.hidden.clone(),
+            has_changed: self.has_changed && self.bookmark.attempt.is_empty(),
             features: live_features.unwrap_or(played.features),
             edits: match self.open_question() {
                 _ if live_features.is_some() => Edits::default(),
@@ -214,7 +222,7 @@ pub(crate) fn read(file: &LessonFile) -> Result<Lesson, LessonError> {
     Lesson::read(&file.text, file.translation.as_deref()).or_else(|_| Lesson::read(&file.text, None))
 }
 
-/// Returns the bookmark if it belongs to this run, and else only its best solution. Other captions change nothing.
+/// Returns the bookmark if it belongs to this run, and else only its successes. Other captions change nothing.
 fn fitting(bookmark: Bookmark, played: &Played) -> Bookmark {
     let instants: Vec<u8> = played.steps.iter().flat_map(|step| step.at.0.to_le_bytes()).collect();
     let script = crc32fast::hash(&instants);
@@ -224,6 +232,7 @@ fn fitting(bookmark: Bookmark, played: &Played) -> Bookmark {
     Bookmark {
         script,
         best: bookmark.best,
+        is_finished: bookmark.is_finished,
         ..Bookmark::default()
     }
 }

@@ -73,6 +73,7 @@ fn described(id: NodeId, node: &Node) -> ShownNode {
         },
         queues: node.queues_summary(),
         cut: node.cut_outbound(),
+        links: node.links().collect(),
         arriving: node.arriving().collect(),
         changed: Vec::new(),
     }

@@ -267,6 +267,44 @@ fn a_wrong_file_is_refused_with_its_line_and_the_open_lesson_stays() {
 }
 
 #[test]
+fn a_wrong_file_gets_an_answer_without_a_card() {
+    let mut page = Page::after(1);
+    let broken = LessonFile {
+        text: "titel: Dead".to_owned(),
+        ..file("figure-8")
+    };
+    page.receive(ToRecorder::Learn(LearnRequest::Describe(broken)));
+    let said = page.frame();
+    assert!(
+        said.iter()
+            .any(|it| matches!(it, FromRecorder::Learn(LearnReport::Card(_, None))))
+    );
+    assert_eq!(notices(&said).len(), 1);
+}
+
+#[test]
+fn after_a_change_of_its_script_a_finished_lesson_stays_so_and_another_says_that_it_starts_again() {
+    let mut learner = Learner::open(file("figure-8"), Bookmark::default());
+    let steps = learner.view.about.steps;
+    for step in 1..steps {
+        learner.wants(LearnRequest::Go(step));
+        let (bookmark, is_last) = (learner.view.bookmark.clone(), step == steps - 1);
+        assert!(!Learner::open(file("figure-8"), bookmark.clone()).view.has_changed);
+        let mut later = Learner::open(
+            file("figure-8"),
+            Bookmark {
+                script: bookmark.script ^ 1,
+                ..bookmark
+            },
+        );
+        let Bookmark { step, is_finished, .. } = later.view.bookmark;
+        assert_eq!((step, is_finished, later.view.has_changed), (0, is_last, !is_last));
+        later.wants(LearnRequest::Go(1));
+        assert!(!later.view.has_changed);
+    }
+}
+
+#[test]
 fn the_heartbeat_that_tells_the_old_leader_who_leads_is_an_arrow() {
     let mut learner = Learner::open(file("when-the-leader-fails"), Bookmark::default());
     learner.wants(LearnRequest::Go(3));

@@ -172,10 +172,45 @@ fn a_branch_answers_its_question_and_hides_the_answer_until_then() {
 }
 
 #[test]
+fn the_run_fills_in_a_role_and_a_wrong_choice_gets_its_reply() {
+    let mut teacher = Page::after(4);
+    let (mut step, found) = step_at(&mut teacher, 2_345_678);
+    (step.caption, step.question) = ("Node {the leader}".to_owned(), "Really?".to_owned());
+    step.asks_for = Some(AnswerKind::Choice);
+    let (right, wrong) = (found.sentences.first().unwrap(), found.sentences.last().unwrap());
+    step.choices = vec![
+        ("Yes".to_owned(), right.clone()),
+        ("No\nLook again.".to_owned(), wrong.clone()),
+    ];
+    let (mut page, view) = learner(&checked(&mut teacher, vec![step]));
+    assert_eq!(view.question.unwrap().choices, ["Yes", "No"]);
+    let view = learn(&mut page, LearnRequest::Answer(1));
+    assert!(format!("{:?}", view.question.unwrap().reply).contains("Look again."));
+    assert_eq!(view.captions, [format!("Node {}", found.nodes[0].1)]);
+
+    // At this instant, no node leads.
+    let (mut step, _) = step_at(&mut teacher, 1_000);
+    step.caption = "Node {the leader}".to_owned();
+    let report = teach(
+        &mut teacher,
+        TeachRequest::Check(Draft {
+            steps: vec![step],
+            ..Draft::default()
+        }),
+    );
+    assert!(matches!(report, TeachReport::Refused(why) if why.contains("“the leader” does not exist at 0.0")));
+}
+
+#[test]
 fn odd_text_stays_text_and_each_offered_sentence_is_judged_alike_for_the_learner() {
     let mut teacher = Page::after(4);
     let (mut step, found) = step_at(&mut teacher, 2_345_678);
-    let odd = ["{the leader} {{ } {", "step: two", "# <b>選挙</b>", "do: crash all"];
+    let odd = [
+        "{the boss} {{ } { {the term",
+        "step: two",
+        "# <b>選挙</b>",
+        "do: crash all",
+    ];
     (step.title, step.caption, step.question) = (odd.join("\n"), odd.join("\r\n\r"), odd.join("\r"));
     step.asks_for = Some(AnswerKind::Choice);
     step.choices = found

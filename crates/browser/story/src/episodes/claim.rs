@@ -96,7 +96,7 @@ pub enum Claim {
         is_alone: bool,
         term: Option<Term>,
     },
-    /// The node becomes a candidate; with `after_pre_vote`, because it has won a pre-vote.
+    /// The node becomes a candidate; with `after_pre_vote`, because it has won a pre-vote, which only *Why?* tells.
     Stands {
         node: NodeId,
         term: Term,

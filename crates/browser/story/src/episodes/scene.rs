@@ -244,7 +244,7 @@ impl Telling<'_> {
             }
             (ToldAct::Message(..), _) => self.scene.held_until = began + self.timing.heartbeat,
             // A leader notices within two timeouts that no majority answers.
-            (ToldAct::Set(Setting::Network { .. }), _) => {
+            (ToldAct::Set(Setting::Network { .. } | Setting::Link { .. }), _) => {
                 let timeout = longest_timeout(cluster, self.timing.election_max);
                 self.scene.held_until = began + timeout + timeout;
             }

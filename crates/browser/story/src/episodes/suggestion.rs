@@ -264,6 +264,10 @@ impl Tried {
         self.all |= 1 << Step::Dare as u32;
     }
 
+    pub(super) fn has_tried_dare(&self) -> bool {
+        self.has(Step::Dare)
+    }
+
     /// Notes that a leader has stepped down because no majority answers.
     pub(super) fn note_resignation(&mut self) {
         self.has_resigned = true;

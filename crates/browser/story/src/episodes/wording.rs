@@ -96,15 +96,11 @@ fn text(claim: &Claim) -> String {
                 Some(term) if *is_unheard => format!("It starts term {}, but nobody hears it.", term.0),
                 Some(term) => format!("It starts term {} and asks for votes.", term.0),
                 None if *is_unheard => "It asks for pre-votes, but nobody hears it.".to_owned(),
-                None => "It asks for pre-votes.".to_owned(),
+                // Nobody knows yet whether its pre-vote will matter.
+                None => "It wants to lead.".to_owned(),
             };
             format!("{cause} {effect}")
         }
-        C::Stands {
-            node,
-            term,
-            after_pre_vote: true,
-        } => format!("{node} wins the pre-vote, starts term {} and asks for votes.", term.0),
         C::Stands { node, term, .. } => format!("{node} starts term {} and asks for votes.", term.0),
         C::Competes { node, .. } => format!("{node} asks for votes in the same term, so the votes may split."),
         C::BreaksTie { node, .. } => format!("Nobody has won yet. Timeouts are random, and {node}’s runs out first."),
@@ -437,8 +433,7 @@ fn text(claim: &Claim) -> String {
         }
         C::Lost { leader, .. } => format!("Something is lost: {leader} leads, but lacks a committed entry."),
         C::MajorityRule { needed } => {
-            let (odd, even) = (2 * needed - 1, 2 * needed - 2);
-            format!("A majority is more than half: {needed} of {odd} nodes, and also {needed} of {even}.")
+            format!("A majority is more than half of all voters. Here that takes {needed} nodes.")
         }
         C::NoMajority(Shortage::TooFew { all: 0, .. }) => "No voter is left, so new writes wait.".to_owned(),
         C::NoMajority(Shortage::TooFew { all: 1, .. }) => {
@@ -519,6 +514,7 @@ pub fn name(operation: &Operation) -> String {
             Some((_, [item])) => item.to_string(),
             Some((_, [item, ..])) => format!("{item} …"),
             _ if matches!(write, Write::Pop { .. }) => return "pop".to_owned(),
+            _ if matches!(write, Write::CreateQueue { .. }) => return "new queue".to_owned(),
             _ => return write.to_string(),
         },
         Operation::Read(Read::Top { .. }) => return "top".to_owned(),

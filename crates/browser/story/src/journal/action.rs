@@ -87,7 +87,7 @@ pub enum ToldAct {
     CancelChange,
 }
 
-/// New values for all links or all nodes. A pair is the shortest and the longest time, in milliseconds.
+/// New values for links or for all nodes. A pair is the shortest and the longest time, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the comment of each variant explains its fields")]
 pub enum Setting {
@@ -99,6 +99,13 @@ pub enum Setting {
     Rules { off: u8 },
     /// The extensions or the priorities are others.
     Extensions,
+    /// How long a message takes in one direction of one link, and how many get lost there.
+    Link {
+        from: NodeId,
+        to: NodeId,
+        delay_ms: u64,
+        loss_percent: u64,
+    },
 }
 
 impl JournalAction {

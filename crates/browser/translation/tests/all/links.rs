@@ -41,10 +41,13 @@ fn a_frame_keeps_the_settings_but_not_the_cluster() {
     for (target, wanted) in [
         (Target::WholePage, "?nodes=3&learn=old#run=AB"),
         (
-            Target::Frame("cluster", None),
+            Target::Frame(&[("embed", "cluster")]),
             "?nodes=3&learn=old&embed=cluster#run=AB",
         ),
-        (Target::Frame("lesson", Some("a b")), "?nodes=3&embed=lesson&learn=a+b"),
+        (
+            Target::Frame(&[("embed", "lesson"), ("learn", "a b")]),
+            "?nodes=3&embed=lesson&learn=a+b",
+        ),
     ] {
         assert_eq!(Link::new(&page, target).address, format!("{SITE}{wanted}"));
     }
@@ -52,7 +55,7 @@ fn a_frame_keeps_the_settings_but_not_the_cluster() {
         Link::new(&format!("{SITE}?embed=logs"), Target::WholePage).address,
         SITE
     );
-    let code = Link::new(SITE, Target::Frame("lesson", Some("star"))).frame_code(780);
+    let code = Link::new(SITE, Target::Frame(&[("embed", "lesson"), ("learn", "star")])).frame_code(780);
     let wanted = format!(r#"src="{SITE}?embed=lesson&amp;learn=star" title="FTQueue" width="100%" height="780""#);
     assert_eq!(code, format!("<iframe {wanted}></iframe>"));
 }
@@ -93,7 +96,7 @@ fn a_local_address_says_who_cannot_open_it() {
                 format!("http://{host}/"),
                 format!("https://{host}:8443/a@b/localhost?c=127.0.0.1#d"),
             ] {
-                for target in for_chats("AB").into_iter().chain([Target::Frame("logs", None)]) {
+                for target in for_chats("AB").into_iter().chain([Target::Frame(&[("embed", "logs")])]) {
                     let said = Link::new(&page, target).with_warnings("");
                     let is_right = wanted.map_or(said.is_empty(), |words| said.contains(words));
                     assert!(is_right, "{page}: {said}");

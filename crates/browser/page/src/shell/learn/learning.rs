@@ -31,6 +31,8 @@ pub(crate) struct Card {
 pub(crate) struct Learning {
     /// The cards that have arrived, in the order of their files.
     pub(crate) cards: ArcRwSignal<Vec<Card>>,
+    /// Whether the recorder has answered for the last file.
+    pub(crate) has_all_cards: ArcRwSignal<bool>,
     /// The open lesson.
     pub(crate) lesson: ArcRwSignal<Option<LessonView>>,
     /// Whether a lesson was asked for, and has neither arrived nor failed.
@@ -56,9 +58,12 @@ pub(crate) fn follow(model: &Model) {
     });
 }
 
-/// Adds a card to the gallery, unless it has this one.
-pub(crate) fn add_card(name: String, about: About) {
-    if card(&name).is_none() {
+/// Adds a card to the gallery, unless it has this one or the file is broken.
+pub(crate) fn add_card(name: String, about: Option<About>) {
+    if names().last() == Some(&name) {
+        learning().has_all_cards.set(true);
+    }
+    if let Some(about) = about.filter(|_| card(&name).is_none()) {
         let (bookmark, still) = (ArcRwSignal::new(bookmark(&name)), ArcRwSignal::new(None));
         learning().cards.write().push(Card {
             name,
@@ -113,14 +118,11 @@ pub(crate) fn names() -> Vec<String> {
     FILES.with_borrow(|files| files.iter().map(|file| file.name.clone()).collect())
 }
 
-/// Reports whether the card of the last file has arrived.
-pub(crate) fn has_all_cards() -> bool {
-    names().last().is_some_and(|name| card(name).is_some())
-}
-
 /// Returns how far the learner has come in a lesson.
 pub(crate) fn bookmark(name: &str) -> Bookmark {
-    let stored = Store::Local.get(&key(name)).and_then(|text| progress::restored(&text));
+    let stored = Store::Local
+        .get(&key(name))
+        .and_then(|text| progress::restored(name, &text));
     // In a browser that stores nothing, the card keeps the place for this visit.
     stored
         .or_else(|| Some(card(name)?.bookmark.get_untracked()))

@@ -87,16 +87,15 @@ impl Logs<'_> {
             figure.add_mark((x + pixels(*width - 3) / 2.0, head), em, Colour::Dim, index.to_string());
             x += pixels(*width);
         }
-        for (terms, width) in table.terms.iter().filter(|_| table.indexes.is_empty()) {
-            let (colour, text) = match terms[..] {
-                [term] if *width >= 45 => (Colour::Term(term), translate(&term.to_string())),
-                [term] => (Colour::Term(term), term.0.to_string()),
-                _ => (
-                    Colour::Dim,
-                    Vec::from_iter(terms.iter().map(|term| term.0.to_string())).join("/"),
-                ),
-            };
-            figure.add_text((x, head), em, colour, text);
+        for (term, width) in table.terms.iter().filter(|_| table.indexes.is_empty()) {
+            if let Some(term) = *term {
+                let text = if *width >= 45 {
+                    translate(&term.to_string())
+                } else {
+                    term.0.to_string()
+                };
+                figure.add_text((x, head), em, Colour::Term(term), text);
+            }
             x += pixels(*width);
         }
         for (position, row) in table.rows.iter().enumerate() {
@@ -152,18 +151,26 @@ impl Logs<'_> {
             cell.is_committed,
         );
         let sign = match &cell.content {
-            Content::InSnapshot | Content::SetUp | Content::Blank => return,
+            Content::InSnapshot => return,
+            Content::SetUp => "•".to_owned(),
             Content::NoOp => "★".to_owned(),
             Content::Members | Content::NewDisk => "±".to_owned(),
             Content::Write(sign) | Content::Word(sign) => sign.clone(),
             Content::Repeat(sign) => format!("↻{sign}"),
             Content::Term(term) => term.0.to_string(),
         };
-        figure.add_mark(
-            (x + width / 2.0, y),
-            em,
-            if cell.is_committed { Colour::Panel } else { colour },
-            sign,
-        );
+        let (ink, ground) = if cell.is_committed {
+            (Colour::Panel, colour)
+        } else {
+            (colour, Colour::Panel)
+        };
+        let mut room = width;
+        if let Some(term) = cell.term.filter(|_| cell.shows_term).map(|term| term.0.to_string()) {
+            let badge = (0.55 + 0.6 * term.len() as f64) * em;
+            room -= badge + 0.1 * em;
+            figure.add_box([x + room, y - 0.56 * em, badge, 1.12 * em], 0.56 * em, ink, true);
+            figure.add_mark((x + room + badge / 2.0, y), em, ground, term);
+        }
+        figure.add_mark((x + room / 2.0, y), em, ink, sign);
     }
 }

@@ -16,6 +16,8 @@ pub enum Selection {
     Node(NodeId),
     /// An entry of a node's log.
     Entry(NodeId, LogIndex),
+    /// The link between two nodes, the lower number first.
+    Link(NodeId, NodeId),
     /// A message of the ring or of a sentence.
     Message(SentMessage),
     /// A message or a mark of the timeline.
@@ -41,6 +43,7 @@ impl Selection {
                 format!("The snapshot of {id}")
             }
             Selection::Entry(id, index) => format!("Entry {index} of {id}"),
+            Selection::Link(one, other) => format!("The link between {one} and {other}"),
             Selection::Message(message) => format!("{}, from {} to {}", message.name(), message.id.from, message.to),
             Selection::Event { title, .. } => title.clone(),
         }
@@ -48,7 +51,7 @@ impl Selection {
 
     /// Reports whether it belongs to a node that a cluster of `members` nodes does not have.
     pub fn is_beyond(&self, members: usize) -> bool {
-        matches!(self, Selection::Node(id) | Selection::Entry(id, _) if usize::from(id.0) > members)
+        matches!(self, Selection::Node(id) | Selection::Entry(id, _) | Selection::Link(_, id) if usize::from(id.0) > members)
     }
 }
 

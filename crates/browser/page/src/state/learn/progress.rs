@@ -5,7 +5,16 @@ use page_protocol::{About, Bookmark, LessonKind};
 use super::doors::Reached;
 
 /// The version of a stored bookmark, which is also its beginning.
-const VERSION: &str = "1:";
+const VERSION: &str = "2:";
+/// Version 1 does not say whether a lesson is finished. These lessons had fewer steps then.
+const STEPS_IN_VERSION_1: [(&str, usize); 6] = [
+    ("five-copies", 6),
+    ("terms-and-votes", 7),
+    ("logs-are-repaired", 6),
+    ("who-may-lead", 7),
+    ("retries-and-reads", 6),
+    ("figure-8", 5),
+];
 
 /// Returns a bookmark as a text for the browser's storage.
 pub fn stored(bookmark: &Bookmark) -> String {
@@ -13,13 +22,20 @@ pub fn stored(bookmark: &Bookmark) -> String {
     VERSION.chars().chain(bytes.into_iter().map(char::from)).collect()
 }
 
-/// Returns the bookmark in a stored text, or `None` if it is damaged.
-pub fn restored(text: &str) -> Option<Bookmark> {
-    let bytes = text
-        .strip_prefix(VERSION)?
-        .chars()
-        .map(|letter| u8::try_from(letter).ok());
-    postcard::from_bytes(&bytes.collect::<Option<Vec<u8>>>()?).ok()
+/// Returns the bookmark in the stored text of a lesson, or `None` if it is damaged.
+pub fn restored(name: &str, text: &str) -> Option<Bookmark> {
+    let decoded = |text: &str| -> Option<Bookmark> {
+        let bytes = text.chars().map(|letter| u8::try_from(letter).ok());
+        postcard::from_bytes(&bytes.collect::<Option<Vec<u8>>>()?).ok()
+    };
+    if let Some(text) = text.strip_prefix(VERSION) {
+        return decoded(text);
+    }
+    // The new field is the last one, and a zero is `false`.
+    let mut bookmark = decoded(&[text.strip_prefix("1:")?, "\0"].concat())?;
+    bookmark.is_finished =
+        (STEPS_IN_VERSION_1.iter()).any(|(own, steps)| *own == name && bookmark.done.len() >= *steps);
+    Some(bookmark)
 }
 
 /// Returns the bookmark to store when this tab's has changed from `before` to `now`. What another tab has stored
@@ -28,10 +44,19 @@ pub fn merged(before: &Bookmark, now: &Bookmark, stored: Bookmark) -> Bookmark {
     let solutions = stored.best.iter().chain(&now.best);
     let best = solutions.min_by_key(|(actions, _)| *actions).cloned();
     let has_restarted = !now.done.starts_with(&before.done);
+    let is_finished = stored.is_finished || now.is_finished;
     if stored.script != now.script || has_restarted {
-        return Bookmark { best, ..now.clone() };
+        return Bookmark {
+            best,
+            is_finished,
+            ..now.clone()
+        };
     }
-    let mut merged = Bookmark { best, ..stored };
+    let mut merged = Bookmark {
+        best,
+        is_finished,
+        ..stored
+    };
     for new in &now.done[before.done.len()..] {
         merged.done.retain(|(step, _)| *step != new.0);
         merged.done.push(*new);
@@ -55,7 +80,7 @@ pub fn short_name(file: &str) -> &str {
 
 /// Reports whether every step is seen, answered or solved.
 pub fn is_done(about: &About, bookmark: &Bookmark) -> bool {
-    bookmark.best.is_some() || bookmark.done.len() >= about.steps as usize
+    bookmark.is_finished || bookmark.best.is_some() || bookmark.done.len() >= about.steps as usize
 }
 
 /// Returns how far a learner has come. Opening a card already marks its first step as seen.
@@ -93,11 +118,37 @@ mod tests {
             done: vec![(1, 3)],
             attempt: vec![(Instant(7), UserAction::Crash(NodeId(4)))],
             best: Some((3, "ab".to_owned())),
+            is_finished: false,
         };
-        let text = "1:\u{c8}\x01\x02\x01\x01\x03\x01\x07\0\x04\x01\x03\x02ab";
-        assert_eq!(stored(&bookmark), text);
-        assert_eq!(restored(text), Some(bookmark));
-        assert!(text.char_indices().all(|(end, _)| restored(&text[..end]).is_none()));
+        let fields = "\u{c8}\x01\x02\x01\x01\x03\x01\x07\0\x04\x01\x03\x02ab";
+        assert_eq!(stored(&bookmark), format!("2:{fields}\0"));
+        for text in [stored(&bookmark), format!("1:{fields}")] {
+            assert_eq!(restored("star", &text).as_ref(), Some(&bookmark));
+            assert!(
+                text.char_indices()
+                    .all(|(end, _)| restored("star", &text[..end]).is_none())
+            );
+        }
+    }
+
+    #[test]
+    fn a_lesson_that_was_finished_with_fewer_steps_stays_finished() {
+        for (name, steps) in STEPS_IN_VERSION_1 {
+            let about = About {
+                steps: steps as u32 + 2,
+                ..About::default()
+            };
+            for done in 1..=steps {
+                let text = stored(&at(done as u32 - 1, &Vec::from_iter(0..done as u32)));
+                let old = restored(name, &format!("1:{}", &text[2..text.len() - 1])).unwrap();
+                assert_eq!(is_done(&about, &old), done == steps, "{name}, {done}");
+                let again = Bookmark {
+                    script: 1,
+                    ..at(0, &[0])
+                };
+                assert_eq!(is_done(&about, &merged(&old, &again, old.clone())), done == steps);
+            }
+        }
     }
 
     fn at(step: u32, done: &[u32]) -> Bookmark {

@@ -59,7 +59,7 @@ impl StepForm {
 
     fn tidied(&self) -> DraftStep {
         let mut step = self.step.clone();
-        step.choices.retain(|(text, _)| !text.trim().is_empty());
+        step.choices.retain(|(text, _)| !choice_parts(text).0.trim().is_empty());
         step
     }
 
@@ -81,6 +81,11 @@ impl StepForm {
         }
         Ok(self.placed_in(draft))
     }
+}
+
+/// Splits the text of a choice into what a learner picks, and the reply to that.
+pub fn choice_parts(text: &str) -> (&str, &str) {
+    text.split_once('\n').unwrap_or((text, ""))
 }
 
 /// Returns a draft and its unfinished step as a text for the browser's storage.

@@ -108,8 +108,16 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
         );
         arrivals.insert(arrivals.partition_point(|earlier| *earlier < own), own);
     }
-    // Further answers can arrive in the instant of the commit. The sentence and its picture stop at the one that decided.
-    if let Some(Claim::Committed { leader, copies, .. }) = told
+    // Further answers can arrive in the instant of the decision. The sentence and its picture stop at the one that decided.
+    if let Some(
+        Claim::Committed { leader, copies, .. }
+        | Claim::Commits { leader, copies, .. }
+        | Claim::Wins {
+            leader,
+            votes: Some((copies, _)),
+            ..
+        },
+    ) = told
         && *leader == node.id
         && is_decided
         && !status.configuration.is_joint

@@ -134,7 +134,7 @@ fn holds(verdict: &Verdict) -> VerdictBadge {
     );
     let text = match verdict.judged {
         _ if verdict.calls_unjudged.is_some() => "✓ safe".to_owned(),
-        0 => "✓ safe · no calls judged yet".to_owned(),
+        0 => "✓ safe · no operations yet".to_owned(),
         judged => format!("✓ safe · linearizable, {}", calls(judged)),
     };
     VerdictBadge::Well { text, title }
@@ -202,7 +202,7 @@ mod tests {
     #[test]
     fn where_no_call_was_answered_nothing_is_said_of_calls() {
         let none = Verdict { judged: 0, ..green() };
-        assert_eq!(texts(&none), ["✓ safe · no calls judged yet"]);
+        assert_eq!(texts(&none), ["✓ safe · no operations yet"]);
         let of_a_file = Verdict {
             calls_unjudged: Some("neither files nor links say what clients asked; so it is".to_owned()),
             ..none

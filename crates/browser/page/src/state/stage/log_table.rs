@@ -10,6 +10,7 @@ use story::write_words;
 use crate::state::logs::entry::{repeated, short};
 
 const SLIVER_WIDTH: u32 = 8;
+const DOT_WIDTH: u32 = 14;
 const MARK_WIDTH: u32 = 21;
 /// The width of a cell with a text: for each letter, around them, and at least.
 const LETTER_WIDTH: u32 = 7;
@@ -21,6 +22,9 @@ const DIGIT_WIDTH: u32 = 6;
 const NUMBER_PADDING_WIDTH: u32 = 8;
 /// The least width of a cell with a term. The twelve columns of the paper's figure 7 then fit a narrow table.
 const TERM_WIDTH_MIN: u32 = 17;
+
+/// The room around the digits of the term that an entry carries.
+const BADGE_PADDING_WIDTH: u32 = 7;
 
 /// The width of a snapshot with its word, and with its sign alone. The word needs a table of three times its width.
 pub const SNAPSHOT_WORD_WIDTH: u32 = 60;
@@ -44,8 +48,8 @@ pub enum Detail {
 pub struct LogTable {
     /// The width of the counts of earlier entries. It is 0 if the table shows the whole logs.
     pub fold_width: u32,
-    /// The terms above the columns, each with its width. Where logs differ, a column has several, the earliest first.
-    pub terms: Vec<(Vec<Term>, u32)>,
+    /// The terms above the columns, each with its width. Where logs differ, there is none, and each entry has its own.
+    pub terms: Vec<(Option<Term>, u32)>,
     /// The index of each column with its width, unless the table is plain.
     pub indexes: Vec<(LogIndex, u32)>,
     /// A row for each member. With indexes, a removed node keeps its row while it runs.
@@ -74,6 +78,8 @@ pub struct Cell {
     pub width: u32,
     /// Its term, unless a snapshot replaces it.
     pub term: Option<Term>,
+    /// Whether it carries its term beside its sign, because the logs differ here.
+    pub shows_term: bool,
     /// What it does.
     pub content: Content,
     /// Whether the node knows that it is committed. A crash erases that, except for the entries of a snapshot.
@@ -91,8 +97,6 @@ pub enum Content {
     SetUp,
     /// It is the first entry of a leader.
     NoOp,
-    /// It has no command, and follows another entry of its term. Given logs consist of such entries.
-    Blank,
     /// It changes the members.
     Members,
     /// It admits the new disk of a member.
@@ -103,7 +107,7 @@ pub enum Content {
     Repeat(String),
     /// The table shows this word in place of a mark.
     Word(String),
-    /// The table shows this term in its place.
+    /// The table shows this term in its place. That is all that the entries of given logs have.
     Term(Term),
 }
 
@@ -113,7 +117,7 @@ impl Content {
         let continues_term = || node.entry(index.prev()).is_some_and(|before| before.term == entry.term);
         let content = match &entry.payload {
             _ if detail == Detail::Terms => Content::Term(entry.term),
-            Payload::NoOp if continues_term() => Content::Blank,
+            Payload::NoOp if continues_term() => Content::Term(entry.term),
             Payload::NoOp => Content::NoOp,
             Payload::Configuration(_) => Content::Members,
             Payload::Command(Command::Write { write, .. }) => match write_words::sign(write) {
@@ -134,8 +138,9 @@ impl Content {
 
     fn width(&self) -> u32 {
         match self {
-            Content::InSnapshot | Content::SetUp => SLIVER_WIDTH,
-            Content::NoOp | Content::Blank | Content::Members | Content::NewDisk => MARK_WIDTH,
+            Content::InSnapshot => SLIVER_WIDTH,
+            Content::SetUp => DOT_WIDTH,
+            Content::NoOp | Content::Members | Content::NewDisk => MARK_WIDTH,
             Content::Write(sign) => text_width(sign.len()),
             Content::Word(word) => word.len() as u32 * DIGIT_WIDTH + NUMBER_PADDING_WIDTH,
             Content::Repeat(sign) => text_width(sign.len() + 2),
@@ -169,6 +174,8 @@ struct Column {
     width: u32,
     /// The terms of its entries, the earliest first.
     terms: Vec<Term>,
+    /// Whether the logs differ here or before, so that each entry must show its term.
+    is_disputed: bool,
     /// For each row, the entry of its log.
     contents: Vec<Option<Content>>,
 }
@@ -183,8 +190,19 @@ impl Column {
             }
         }
         let contents: Vec<_> = nodes.iter().map(|node| Content::of(node, index, detail)).collect();
-        let letters = (terms.len() > 1 && detail != Detail::Terms)
-            .then(|| terms.iter().map(|term| term.0.to_string().len() + 1).sum());
+        // Two logs that differ in their last common entry also differ in all that follows.
+        let differs_from = |node: &Node, other: &Node| {
+            let common = other.last_index().min(index);
+            node.entry(common)
+                .zip(other.entry(common))
+                .is_some_and(|(own, other)| own.term != other.term)
+        };
+        let mut holders = nodes.iter().filter(|node| node.entry(index).is_some());
+        let is_disputed =
+            detail != Detail::Terms && holders.any(|node| nodes.iter().any(|other| differs_from(node, other)));
+        let badge = terms.last().filter(|_| is_disputed).map_or(0, |term| {
+            term.0.to_string().len() as u32 * DIGIT_WIDTH + BADGE_PADDING_WIDTH
+        });
         let widths = contents.iter().flatten().map(Content::width);
         let index_width = if detail == Detail::Plain {
             0
@@ -193,8 +211,9 @@ impl Column {
         };
         Some(Column {
             index,
-            width: widths.chain(letters.map(text_width)).max()?.max(index_width),
+            width: (widths.max()? + badge).max(index_width),
             terms,
+            is_disputed,
             contents,
         })
     }
@@ -290,19 +309,29 @@ pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogI
         }
     };
     let mut rows: Vec<Row> = nodes.iter().map(row).collect();
-    let mut terms: Vec<(Vec<Term>, u32)> = Vec::new();
+    let mut terms: Vec<(Option<Term>, u32)> = Vec::new();
     let numbered = columns.iter().rev().filter(|_| detail != Detail::Plain);
     let indexes = numbered.map(|column| (column.index, column.width)).collect();
     for column in columns.into_iter().rev() {
-        let Column { index, width, .. } = column;
+        let Column {
+            index,
+            width,
+            is_disputed,
+            ..
+        } = column;
+        let heading = column.terms.first().copied().filter(|_| !is_disputed);
         match terms.last_mut() {
-            Some((before, together)) if *before == column.terms => *together += width,
-            _ => terms.push((column.terms, width)),
+            Some((before, together)) if *before == heading => *together += width,
+            _ => terms.push((heading, width)),
         }
         for ((row, node), content) in rows.iter_mut().zip(&nodes).zip(column.contents) {
             if index <= node.last_index() {
                 let is_unflushed = detail != Detail::Plain && cluster.mark(node, index) == Some(EntryMark::Unflushed);
-                row.cells.push(cell(node, index, width, content, is_unflushed));
+                let shows_term = is_disputed && content.as_ref().is_some_and(|it| !matches!(it, Content::Term(_)));
+                row.cells.push(Cell {
+                    shows_term,
+                    ..cell(node, index, width, content, is_unflushed)
+                });
             }
         }
     }
@@ -322,6 +351,7 @@ fn cell(node: &Node, index: LogIndex, width: u32, content: Option<Content>, is_u
         index,
         width,
         term: node.entry(index).map(|entry| entry.term),
+        shows_term: false,
         content: content.unwrap_or(Content::InSnapshot),
         is_committed: node.status.as_ref().is_some_and(|status| {
             index
@@ -371,18 +401,22 @@ mod tests {
     }
 
     #[test]
-    fn equal_indexes_have_one_width_and_all_their_terms_stand_above_them() {
+    fn equal_indexes_have_one_width_and_entries_show_their_terms_where_logs_differ() {
         let cluster = with_logs(&[&[no_op(1), push(1, 7)], &[no_op(1), no_op(2), push(2, 19)], &[]]);
-        let table = log_table(&cluster, 100, Detail::Plain);
-        let widths = |row: &Row| row.cells.iter().map(|cell| cell.width).collect::<Vec<_>>();
-        let rows: Vec<_> = table.rows.iter().map(widths).collect();
-        assert_eq!(rows, [&[21, 38][..], &[21, 38, 28], &[]]);
+        let table = log_table(&cluster, 110, Detail::Plain);
+        let cells = |row: &Row| Vec::from_iter(row.cells.iter().map(|cell| (cell.width, cell.shows_term)));
+        let rows: Vec<_> = table.rows.iter().map(cells).collect();
+        assert_eq!(
+            rows,
+            [
+                &[(21, false), (41, true)][..],
+                &[(21, false), (41, true), (41, true)],
+                &[]
+            ]
+        );
         assert_eq!(
             (table.fold_width, table.terms),
-            (
-                0,
-                vec![(vec![Term(1)], 21), (vec![Term(1), Term(2)], 38), (vec![Term(2)], 41)]
-            )
+            (0, vec![(Some(Term(1)), 21), (None, 89)])
         );
     }
 
@@ -399,7 +433,7 @@ mod tests {
         let unflushed = |table: &LogTable| table.rows[0].cells.iter().map(|it| it.is_unflushed).collect::<Vec<_>>();
         assert_eq!((unflushed(&plain), plain.indexes), (vec![false, false], Vec::new()));
         assert_eq!(unflushed(&numbered), [false, true]);
-        assert_eq!(numbered.indexes, [(LogIndex(1), 21), (LogIndex(2), 38)]);
+        assert_eq!(numbered.indexes, [(LogIndex(1), 21), (LogIndex(2), 41)]);
         assert_eq!(terms.indexes, [(LogIndex(1), 17), (LogIndex(2), 17)]);
         let last: Vec<_> = terms.rows.iter().map(|row| row.cells[1].content.clone()).collect();
         assert_eq!(last, [Term(1), Term(2)].map(Content::Term));
@@ -438,8 +472,8 @@ mod tests {
     fn only_the_first_entry_of_a_term_is_drawn_as_that_of_a_new_leader() {
         let table = log_table(&with_logs(&[&[1, 1, 1, 4, 4].map(no_op)]), 200, Detail::Plain);
         let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| cell.content.clone()).collect();
-        let (first, other) = (|| Content::NoOp, || Content::Blank);
-        assert_eq!(contents, [first(), other(), other(), first(), other()]);
+        let (first, other) = (|| Content::NoOp, |term| Content::Term(Term(term)));
+        assert_eq!(contents, [first(), other(1), other(1), first(), other(4)]);
     }
 
     #[test]

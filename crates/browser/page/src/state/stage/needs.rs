@@ -3,7 +3,7 @@
 //! None of them takes room from a panel. A step of a lesson gets them by its lights, its question and the actions that
 //! it allows, never by its words.
 
-use page_protocol::{Area, LessonKind, LessonView, Permission};
+use page_protocol::{Area, LessonKind, LessonView, Permission, StagePart};
 use raft_core::LogIndex;
 use story::cluster::Cluster;
 
@@ -24,6 +24,7 @@ pub fn needs(shown: &Cluster, lesson: Option<&LessonView>) -> Vec<&'static str> 
     let mut statuses = shown.nodes().filter_map(|node| node.status.as_ref());
     let has_changed_members = statuses.any(|status| status.configuration_index > LogIndex::ZERO);
     let is_asking = in_lesson(&|view| view.open_question().is_some());
+    let hides = |part: StagePart| in_lesson(&|view| view.hides(part));
     let parts = [
         ("lesson", !is_free),
         ("dare", is_dare),
@@ -39,6 +40,11 @@ pub fn needs(shown: &Cluster, lesson: Option<&LessonView>) -> Vec<&'static str> 
         ),
         ("load", lights(Area::Load)),
         ("verdict", lights(Area::Verdict) && !is_asking),
+        ("no-logs", hides(StagePart::Logs)),
+        ("no-terms", hides(StagePart::Terms)),
+        ("no-counts", hides(StagePart::Counts)),
+        ("no-roles", hides(StagePart::Roles)),
+        ("no-timeline", hides(StagePart::Timeline)),
     ];
     let needed = parts.into_iter().filter(|(_, is_needed)| *is_needed);
     needed.map(|(name, _)| name).collect()

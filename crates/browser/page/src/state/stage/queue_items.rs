@@ -83,6 +83,12 @@ pub fn items(queue: &QueueSummary, boxes: usize) -> Vec<Shown> {
     known.take(at_start).chain([more]).chain(end).collect()
 }
 
+/// Returns the item that has left the front of a queue between two states of it.
+pub fn left_item(before: &QueueSummary, now: &QueueSummary) -> Option<i64> {
+    let (first, rest) = before.items.split_first()?;
+    (before.qid == now.qid && now.size + 1 == before.size && now.items.starts_with(rest)).then_some(*first)
+}
+
 /// The command of a button, or a line that a person has typed beside *Push*, without the id of a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShortCommand {
@@ -159,6 +165,15 @@ mod tests {
         assert_eq!(items(&queue(4, 4), 4), [Item(1), Item(2), Item(3), Item(4)]);
         assert_eq!(items(&queue(5, 5), 4), [Item(1), Item(2), More(2), Item(5)]);
         assert_eq!(items(&queue(9, 9), 5), [Item(1), Item(2), More(5), Item(8), Item(9)]);
+    }
+
+    #[test]
+    fn only_a_pop_lets_an_item_leave() {
+        let mut popped = queue(2, 3);
+        popped.items.remove(0);
+        assert_eq!(left_item(&queue(3, 3), &popped), Some(1));
+        assert_eq!(left_item(&queue(3, 3), &queue(2, 2)), None, "a step back before a push");
+        assert_eq!(left_item(&popped, &queue(3, 3)), None);
     }
 
     #[test]

@@ -23,9 +23,10 @@ pub(crate) struct QuestionViews {
     /// The notice about what is altered in the shown run.
     pub(crate) notices: fn() -> AnyView,
     pub(crate) editor: fn() -> AnyView,
-    /// The content of *Learn*, and its next step for a visitor who returns.
+    /// The content of *Learn*.
     pub(crate) gallery: fn() -> AnyView,
-    pub(crate) welcome_back: fn() -> AnyView,
+    /// The next step for a visitor who returns, and that after a verdict.
+    pub(crate) guide: fn() -> AnyView,
 }
 
 type Call = Box<dyn FnOnce(QuestionViews)>;

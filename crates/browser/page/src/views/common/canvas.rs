@@ -17,6 +17,7 @@ pub(crate) struct Palette {
     pub(crate) dim: String,
     pub(crate) faint: String,
     pub(crate) accent: String,
+    pub(crate) warn: String,
     pub(crate) bad: String,
     terms: [String; 5],
 }
@@ -40,6 +41,7 @@ impl Palette {
             dim: colour("--dim"),
             faint: colour("--faint"),
             accent: colour("--accent"),
+            warn: colour("--warn"),
             bad: colour("--bad"),
             terms: ["--t0", "--t1", "--t2", "--t3", "--t4"].map(colour),
         }

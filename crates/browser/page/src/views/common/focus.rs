@@ -97,3 +97,16 @@ fn focus(section: Element) {
     options.set_prevent_scroll(true);
     let _ = section.unchecked_into::<HtmlElement>().focus_with_options(&options);
 }
+
+/// A short cut for the keyboard, which is visible only while it has the focus. It moves the focus to the first of two selectors that exists.
+#[component]
+pub(crate) fn SkipButton(label: &'static str, to: &'static str, or: &'static str) -> impl IntoView {
+    let skip = super::widgets::act(move || {
+        let is_seen = |element: &HtmlElement| element.offset_parent().is_some();
+        let _ = browser::find(to)
+            .filter(is_seen)
+            .or_else(|| browser::find(or))
+            .map(|element| element.focus());
+    });
+    view! { <button class="skip sr-only" on:click=skip>{label}</button> }
+}

@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 use node::protocol::QueueSummary;
-use page_protocol::{DareView, Harm, LessonView};
+use page_protocol::{DareView, Harm, LessonView, StagePart};
 use raft_core::{Instant, NodeId};
 use story::client_talks::Talk;
 use story::cluster::Cluster;
@@ -187,6 +187,16 @@ impl Screen<'_> {
             Origin::Page(model) => model.is_calm(),
             Origin::Slide(slide) => slide.is_calm,
         }
+    }
+
+    /// Reports whether the step of a lesson does not need a part of the stage yet.
+    pub(crate) fn hides(&self, part: StagePart) -> bool {
+        self.lesson(|view| view.hides(part)) == Some(true)
+    }
+
+    /// Reports whether a pre-vote that succeeds has no words.
+    pub(crate) fn hides_pre_votes(&self) -> bool {
+        self.page().is_none_or(Model::hides_pre_votes)
     }
 
     /// Returns the node that the sentence is about.

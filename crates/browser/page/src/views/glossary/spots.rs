@@ -96,9 +96,11 @@ pub(super) fn marked(element: &Element) -> Option<Spot> {
         &element.get_bounding_client_rect(),
     );
     if let Some(ring) = around(element, ".ring-stage") {
-        // The other nodes must stay in sight and in reach.
+        // In the lower half, the explanation stands above its word, so that it never covers the sentence.
         let area = ring.get_bounding_client_rect();
-        spot.clear = (area.top(), area.bottom());
+        if spot.clear.0 > area.top() + area.height() / 2.0 {
+            spot.clear.1 = f64::MAX;
+        }
     }
     if element.matches("[role=img], .node, .link").unwrap_or_default() {
         spot.facts.extend(element.get_attribute("aria-label"));

@@ -12,16 +12,17 @@ use crate::shell::host::{model, send};
 use crate::views::asking::{self, meant};
 use crate::views::common::widgets::{self, Text, act, current, item, list};
 
-/// Returns a title with a button that closes the card, a body that scrolls, and the actions below it.
-pub(super) fn frame(name: &str, title: Text, close: fn(), body: AnyView, actions: AnyView) -> AnyView {
+/// Returns a title with a button that closes the card, and a body that scrolls between what stands above and below it.
+pub(super) fn frame(name: &str, title: Text, close: fn(), [above, body, below]: [AnyView; 3]) -> AnyView {
     let id = format!("{name}-title");
     view! {
         <div class="card-head">
             <h3 id=id.clone()>{title}</h3>
             <button data-do=format!("close-{name}") aria-label="Close the card" title="Close the card" on:click=act(close)>"×"</button>
         </div>
+        {above}
         <div class="card-body" tabindex="0" role="group" aria-labelledby=id>{body}</div>
-        <div class="card-actions">{actions}</div>
+        {below}
     }
     .into_any()
 }

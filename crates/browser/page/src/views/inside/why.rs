@@ -68,7 +68,7 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
     view! {
         <section class="inside answer" aria-labelledby="answer-title" tabindex="-1" hidden=flag(|_| !with_why(|_| true))
             aria-busy=text(|_| with_why(|why| why.is_waiting).to_string()) on:keydown=widgets::on(key_down)>
-            {parts::frame("answer", title, close, content.into_any(), actions.into_any())}
+            {parts::frame("answer", title, close, [().into_any(), content.into_any(), view! { <div class="card-actions">{actions}</div> }.into_any()])}
         </section>
     }
 }

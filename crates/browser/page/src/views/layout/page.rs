@@ -15,6 +15,7 @@ use crate::shell::sharing::link;
 use crate::shell::{address, browser, script_api};
 use crate::state::folds::Part;
 use crate::views::asking;
+use crate::views::common::focus::SkipButton;
 use crate::views::common::folding::{FoldButton, WorkbenchButton};
 use crate::views::common::screen::Source;
 use crate::views::common::{canvas, focus};
@@ -27,6 +28,7 @@ use crate::views::ring::members::{AddButtons, CancelChange, FixedMembersDialog, 
 use crate::views::ring::message_clicks;
 use crate::views::ring::messages;
 use crate::views::ring::notes::RingNotes;
+use crate::views::ring::resting::RestingBeat;
 use crate::views::ring::{Ring, RingFoot, StartAll};
 use crate::views::rules::guarantees::Guarantees;
 use crate::views::settings::Settings;
@@ -34,7 +36,7 @@ use crate::views::settings::delete_dialogs::DeleteDialogs;
 use crate::views::share::FileToOpen;
 use crate::views::share::embedding::{self, EmbedDialog, WholePage};
 use crate::views::share::introduction::Introduction;
-use crate::views::stage::{self, Counts, CutButton, Episodes, StageFoot, Walls, You};
+use crate::views::stage::{self, CornerCut, Counts, Episodes, StageFoot, Walls, You};
 use crate::views::timeline::Timeline;
 use crate::views::timeline::mode::ModePill;
 use crate::views::timeline::runs::Runs;
@@ -61,18 +63,18 @@ pub(crate) fn mount() {
     later_effects::start(|sentence| translated(&sentence.claim.to_string()));
     let mounts: [Mount; 12] = [
         (".top", || {
-            view! { <Header /><WorkbenchButton /><WholePage /><Introduction /> }.into_any()
+            view! { <SkipButton label="Go to the next step" to=".guide button:not([hidden], [hidden] *)" or=".cluster" /><Header /><WorkbenchButton /><WholePage /><Introduction /> }.into_any()
         }),
         (".tools", || {
             view! { <Partitions /><StartAll /><AddButtons /> }.into_any()
         }),
         (".ring-stage", || {
-            view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><You source=Source::Page /><Counts source=Source::Page /> }
+            view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><RestingBeat /><You source=Source::Page /><Counts source=Source::Page /> }
                 .into_any()
         }),
         (".ring-space", || view! { <RingNotes /> }.into_any()),
         (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
-        (".cluster", || view! { <CutButton /><StageFoot /> }.into_any()),
+        (".cluster", || view! { <CornerCut /><StageFoot /> }.into_any()),
         (".side", || {
             own_lessons::resume_editor();
             view! { <Side /> }.into_any()

@@ -10,7 +10,7 @@ use crate::views::inside::{Inside, why::AnswerPanel};
 use crate::views::learn::editor::LessonEditor;
 use crate::views::learn::gallery::home::{GalleryContent, WelcomeBack};
 use crate::views::rules::sheet::RulesSheet;
-use crate::views::rules::{RunActions, RunVerdict};
+use crate::views::rules::{RunActions, RunGuide, RunVerdict};
 use crate::views::share::episode_link::{self, LinkDialog};
 use crate::views::share::picture::{self, PictureDialog};
 use crate::views::what_if::alterations::{AlterDialog, AlteredNotice};
@@ -41,7 +41,7 @@ pub(crate) fn mount() {
         run_actions: || view! { <RunActions /> }.into_any(),
         editor: || view! { <LessonEditor /> }.into_any(),
         gallery: || view! { <GalleryContent /> }.into_any(),
-        welcome_back: || view! { <WelcomeBack /> }.into_any(),
+        guide: || view! { <WelcomeBack /><RunGuide /> }.into_any(),
         notices: || view! { <AlteredNotice /> }.into_any(),
     });
 }

@@ -52,7 +52,6 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                 <span class="num" hidden=lesson_flag(|view| view.about.steps == 1 && view.dare().is_none())>
                     {lesson_text(|view| dare::move_count(view).unwrap_or_else(|| format!("{} of {}", view.bookmark.step + 1, view.about.steps)))}
                 </span>
-                <button class="to-logs" on:click=act(lights::show_logs)>"Logs"</button>
                 <HallButton />
                 <button class="close" aria-label="Close the lesson" title="Your place is kept" on:click=close>"×"</button>
             </div>
@@ -75,7 +74,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
                     {share_button("lesson-embed", "Copy embed code", LinkUse::Frame)}
                     <a href=lesson_text(|view| view.about.source.clone()) title=lesson_text(|view| view.about.source.clone()) target="_blank"
                         rel="noreferrer" hidden=lesson_flag(|view| view.about.source.is_empty())>"Read the report"</a>
-                    <span>{lesson_text(|view| view.about.paper.clone())}</span>
+                    <span hidden=lesson_flag(|view| view.about.paper.is_empty())><span>"Raft paper"</span>", "<span>{lesson_text(|view| view.about.paper.clone())}</span></span>
                 </p>
             </div>
             <div class="lesson-status" role="status"><p class="lesson-note" hidden=lesson_flag(|view| note(view).is_empty())>{lesson_text(note)}</p></div>
@@ -139,6 +138,7 @@ fn Foot() -> impl IntoView {
 fn note(view: &LessonView) -> String {
     match view.task.as_ref().map(|task| &task.score) {
         _ if view.is_elsewhere => "The page shows another run or instant than this step.".to_owned(),
+        _ if view.has_changed => "This lesson has changed since your last visit, so it starts again.".to_owned(),
         Some(Some(score)) => score.refusal.clone().unwrap_or_default(),
         Some(None) => unfit_cluster(view).to_owned(),
         _ => String::new(),

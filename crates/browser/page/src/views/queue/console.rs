@@ -19,6 +19,7 @@ use crate::shell::browser::site_storage::Store;
 use crate::shell::browser::{self, wall_ms};
 use crate::shell::frames;
 use crate::shell::host::{model, send};
+use crate::shell::language::translated;
 use crate::shell::learn::learning::learning;
 use crate::shell::signals::signals;
 use crate::state::folds::Part;
@@ -283,7 +284,8 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
         <div class="results-order" hidden=flag(move |_| results.with(|results| results.len() < 2))>
             <button data-do="sort-results" aria-pressed=text(move |_| widgets::pressed(is_sorted.get())) on:click=sort>"Slowest first"</button>
         </div>
-        <div class="results num" role="log" aria-label="Results" tabindex="0" node_ref=list on:scroll=scrolled><ol>
+        <div class="results num" role="log" aria-label="Results" node_ref=list on:scroll=scrolled
+            tabindex=text(move |_| if results.with(|results| results.is_empty()) { "-1" } else { "0" }.to_owned())><ol>
             <li class="empty" hidden=flag(move |_| results.with(|results| !results.is_empty()))>
                 "Each operation gets a line here, with its answer and its time."
             </li>
@@ -323,8 +325,27 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
             (class, explained.unwrap_or_else(|| outcome.text.clone()), meta)
         }
     };
+    let (whole, short) = (line.line.clone(), short_name(&line));
+    let name = widgets::text(move |model| {
+        short
+            .clone()
+            .filter(|_| !model.is_unfolded(Part::Queue))
+            .unwrap_or_else(|| whole.clone())
+    });
     view! {
-        <li class=class data-why=why::of_result(&line)><span class="line" data-own-text="">{line.line.clone()}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
+        <li class=class data-why=why::of_result(&line)><span class="line" data-own-text="">{name}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
+    }
+}
+
+/// Returns what the buttons call an operation, such as `push 42`, while no other queue can be meant.
+fn short_name(line: &ResultLine) -> Option<String> {
+    let (model, operation) = (model(), command_line::parse(&line.line).ok()?);
+    match &operation {
+        Operation::Write(Write::CreateQueue { label }) => model
+            .is_own_label(*label)
+            .then(|| translated(&story::call_name(&operation))),
+        Operation::Write(Write::PushAll { .. }) => None,
+        _ => (operation.qid() == Some(QueueId(1)) && queues(&model).len() <= 1).then(|| story::call_name(&operation)),
     }
 }
 

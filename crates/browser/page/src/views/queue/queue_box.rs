@@ -85,6 +85,27 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             all.map(|queue| choice(queue.qid)).collect()
         })
     }));
+    // The shown queue, and the last item that has left it, with a number that tells equal items apart.
+    let departures = Memo::new(move |before: Option<&(Option<QueueSummary>, Option<(i64, u32)>)>| {
+        let (earlier, last) = before.cloned().unwrap_or_default();
+        let now = source.read(|screen| screen.queue().cloned());
+        let left = earlier
+            .zip(now.as_ref())
+            .and_then(|(earlier, now)| queue_items::left_item(&earlier, now));
+        (
+            now,
+            left.map(|item| (item, last.map_or(0, |(_, count)| count + 1))).or(last),
+        )
+    });
+    let leaving = list(Box::new(move || {
+        let left = departures.with(|(_, left)| *left);
+        Vec::from_iter(left.map(|(value, count)| {
+            item(
+                count.to_string(),
+                move || view! { <u class="leaving" aria-hidden="true" data-item=value.to_string()></u> },
+            )
+        }))
+    }));
     let is_gone = |screen: &Screen| queue_items::are_only_on_disks(screen.cluster);
     let choose = widgets::on(|event: web_sys::Event| {
         if let Ok(qid) = event_target_value(&event).parse() {
@@ -95,7 +116,9 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
         <div class="queue-box">
             <h3 hidden=source.flag(has_several)>{title}</h3>
             <select aria-label="The queue" hidden=source.flag(move |screen| !has_several(screen)) on:change=choose>{choices}</select>
-            <div class="queue-items" hidden=source.flag(is_gone) on:click=widgets::on(move |event| if source.is_page() { show_all(&event) })>{items}</div>
+            <div class="queue-track" hidden=source.flag(is_gone)>
+                {leaving}<div class="queue-items" on:click=widgets::on(move |event| if source.is_page() { show_all(&event) })>{items}</div>
+            </div>
             <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has the queue in memory. Only the logs are left."</p>
         </div>
     }

@@ -1,7 +1,9 @@
-//! Lets a person click a message on the ring. The click stops time and opens its card.
+//! Lets a person click a message or a link on the ring, which opens its card. A click on a message also stops time.
 
+use raft_core::NodeId;
 use web_sys::MouseEvent;
 
+use super::geometry::{DRAWN_MAX, centre_of};
 use super::{lasso, messages};
 use crate::model::Command;
 use crate::shell::browser;
@@ -9,7 +11,7 @@ use crate::shell::host::{model, send};
 use crate::state::inside::selection::Selection;
 use crate::views::{asking, ring};
 
-/// How close to a message a click must be, in pixels: with a mouse, and with a finger.
+/// How close to a message or a link a click must be, in pixels: with a mouse, and with a finger.
 const REACH_PX: f64 = 11.0;
 const FINGER_PX: f64 = 24.0;
 
@@ -27,7 +29,7 @@ pub(crate) fn start() {
     });
 }
 
-/// Selects the message that was clicked. Returns whether there was one.
+/// Selects the message or the link that was clicked. Returns whether there was one.
 fn grab(event: &MouseEvent) -> bool {
     // A click that a key has caused has no place.
     if event.detail() == 0 || ring::is_within(event, ".node, .node-more, .you") {
@@ -43,7 +45,39 @@ fn grab(event: &MouseEvent) -> bool {
         (x - around.left()) / around.width(),
         (y - around.top()) / around.width(),
     );
-    let Some(flight) = messages::message_at(point, reach / around.width()) else {
+    let reach = reach / around.width();
+    grab_message(point, reach) || {
+        let link = link_at(point, reach);
+        link.inspect(|(one, other)| asking::open_card(Selection::Link(*one, *other)))
+            .is_some()
+    }
+}
+
+/// Returns the link nearest to a place, if one is within reach. No line crosses a wall, so there only a button counts.
+fn link_at((x, y): (f64, f64), reach: f64) -> Option<(NodeId, NodeId)> {
+    let model = model();
+    let (cluster, count) = (model.shown(), model.shown().nodes().count());
+    let walls = crate::state::ring::cuts::walls(cluster);
+    let nodes = || {
+        cluster
+            .nodes()
+            .filter(|node| count <= DRAWN_MAX && !node.is_removed())
+            .map(|node| node.id)
+    };
+    let links = nodes().flat_map(|one| nodes().filter(move |other| *other > one).map(move |other| (one, other)));
+    let away = |(one, other): (NodeId, NodeId)| {
+        let ((x0, y0), (x1, y1)) = (centre_of(one, count), centre_of(other, count));
+        let (across, down) = (x1 - x0, y1 - y0);
+        let part = (((x - x0) * across + (y - y0) * down) / (across * across + down * down)).clamp(0.25, 0.75);
+        js_sys::Math::hypot(x0 + part * across - x, y0 + part * down - y)
+    };
+    links
+        .filter(|(one, other)| walls.iter().all(|wall| !wall.separates(*one, *other)) && away((*one, *other)) <= reach)
+        .min_by(|one, other| away(*one).total_cmp(&away(*other)))
+}
+
+fn grab_message(point: (f64, f64), reach: f64) -> bool {
+    let Some(flight) = messages::message_at(point, reach) else {
         return false;
     };
     if flight.is_held() && !model().shows_past() {

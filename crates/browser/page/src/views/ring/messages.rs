@@ -18,6 +18,7 @@ use crate::shell::frames;
 use crate::shell::host::model;
 use crate::shell::language::translated;
 use crate::state::ring::cuts::{Group, walls};
+use crate::state::ring::pre_votes::is_passing_pre_vote;
 use crate::views::common::canvas::{self, Palette};
 
 /// The most messages that are drawn at once.
@@ -171,20 +172,22 @@ fn paint_words(sheet: &Sheet, picture: &Picture, flying: &[&Flight], lit: Option
     // The first pill has the first choice of room.
     let mut worded = Vec::new();
     if let Some((flight, word)) = lit {
-        sheet.trail(flight);
         worded.push((flight, translated(word)));
     }
     for &flight in flying {
         match meaning(flight, picture.cluster, picture.read_since) {
             Meaning::Says(_) if sheet.ways.progress(flight, now).1 => sheet.dot(flight, 1.4),
-            Meaning::Says(word) => {
-                sheet.trail(flight);
-                // A pill would reach across the wall.
-                match sheet.ways.wall(flight) {
-                    Some(_) => sheet.dot(flight, 1.4),
-                    None => worded.push((flight, translated(&word))),
-                }
+            Meaning::Says(_)
+                if picture.hides_pre_votes && !flight.is_held() && is_passing_pre_vote(picture.cluster, flight) =>
+            {
+                sheet.dot(flight, 0.8)
             }
+            // A pill would reach across the wall.
+            Meaning::Says(_) if sheet.ways.wall(flight).is_some() => {
+                sheet.trail(flight);
+                sheet.dot(flight, 1.4);
+            }
+            Meaning::Says(word) => worded.push((flight, translated(&word))),
             _ if flight.is_held() => worded.push((flight, translated("held"))),
             Meaning::Routine | Meaning::Bookkeeping => {
                 context.set_global_alpha(0.45);
@@ -196,10 +199,18 @@ fn paint_words(sheet: &Sheet, picture: &Picture, flying: &[&Flight], lit: Option
     // The messages of the sentence come first. In a crowd, the first of each sender speaks for its equal ones.
     let is_crowded = worded.len() > PILLS_MAX;
     let is_chosen = |flight: &Flight| flight.is_held() || lit.is_some_and(|(lit, _)| lit.id == flight.id);
-    let is_of_actor = |flight: &Flight| [flight.id.from, flight.to].map(Some).contains(&picture.actor);
+    let is_of_actor = |flight: &Flight| {
+        picture.actor == Some(flight.id.from) || (picture.actor == Some(flight.to) && flight.is_reply())
+    };
     worded.sort_by_key(|(flight, _)| (!is_chosen(flight), !is_of_actor(flight)));
+    let has_subject = is_crowded && worded.iter().any(|(flight, _)| is_of_actor(flight));
     let mut pills: Vec<(&Flight, String, usize)> = Vec::new();
     for (flight, word) in worded {
+        if has_subject && !is_of_actor(flight) && !is_chosen(flight) {
+            sheet.dot(flight, 0.7);
+            continue;
+        }
+        sheet.trail(flight);
         // Several on one link become one pill with a count. A held message keeps its own.
         let shares_link = |first: &Flight| {
             (first.id.from, first.to) == (flight.id.from, flight.to) && !first.is_held() && !flight.is_held()

@@ -6,7 +6,7 @@
 use std::f64::consts::{PI, TAU};
 
 use raft_core::{NodeId, Role};
-use story::cluster::{Cluster, Node};
+use story::cluster::Node;
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
@@ -24,7 +24,7 @@ use crate::views::common::canvas::{self, Palette};
 pub(crate) fn show() {
     if let Some(canvas) = browser::find(".ring-stage canvas") {
         let canvas = canvas.unchecked_into();
-        frames::on_frame(move || picture::of_page(&model(), |picture| paint(&canvas, picture)));
+        frames::on_every_frame(move || picture::of_page(&model(), |picture| paint(&canvas, picture)));
     }
 }
 
@@ -42,7 +42,7 @@ fn paint_with(context: &CanvasRenderingContext2d, picture: &Picture, width: f64,
     let count = cluster.nodes().count();
     context.set_line_cap("round");
     if count <= DRAWN_MAX {
-        paint_links(context, palette, cluster, width);
+        paint_links(context, palette, picture, width);
     }
     paint_timers(context, palette, picture, width);
     for node in cluster.nodes().filter(|_| !has_buttons && count <= DRAWN_MAX) {
@@ -67,8 +67,9 @@ fn centre(id: NodeId, count: usize, width: f64) -> (f64, f64) {
 }
 
 /// Draws the links. Those between the leader and its followers have its colour.
-fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, cluster: &Cluster, width: f64) {
-    let count = cluster.nodes().count();
+fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, picture: &Picture, width: f64) {
+    let (cluster, count) = (picture.cluster, picture.cluster.nodes().count());
+    let is_unusual = |from: &Node, to: &Node| picture.unusual_links.contains(&(from.id, to.id));
     let follows = |node: &Node, leader: &Node| {
         let known = node.status.as_ref().and_then(|status| status.leader);
         leader.role() == Some(Role::Leader) && known == Some(leader.id) && node.term() == leader.term()
@@ -83,10 +84,12 @@ fn paint_links(context: &CanvasRenderingContext2d, palette: &Palette, cluster: &
                 (&palette.faint, 1.0, 1.4, &[3.0, 6.0])
             } else if !(one.runs() && other.runs()) {
                 (&palette.faint, 0.4, 1.4, &[0.5, 7.0])
+            } else if is_unusual(one, other) || is_unusual(other, one) {
+                (&palette.warn, 0.9, 2.5, &[10.0, 7.0])
             } else if follows(one, other) || follows(other, one) {
                 (palette.term(one.term()), 0.45, 2.5, &[])
             } else {
-                (&palette.faint, if count > 9 { 0.28 } else { 0.42 }, 1.4, &[])
+                (&palette.faint, if count > 9 { 0.22 } else { 0.3 }, 1.4, &[])
             };
             context.set_stroke_style_str(colour);
             context.set_global_alpha(alpha);
@@ -156,7 +159,7 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, picture: 
     context.set_fill_style_str(&palette.ink);
     for node in cluster.nodes() {
         let (x, y) = centre(node.id, count, width);
-        let has_arc = node.is_up() && !node.is_removed();
+        let has_arc = node.is_up() && !node.is_removed() && !picture.hides_timers;
         // The picture can lie above the buttons, so the links must end at the nodes.
         let _ = context.set_global_composite_operation("destination-out");
         context.begin_path();
@@ -181,7 +184,7 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, picture: 
         context.stroke();
         let left = time_left(node, now).filter(|_| !is_calm);
         let is_faint = left.is_none() && node.role() != Some(Role::Leader);
-        context.set_global_alpha(if is_faint { 0.3 } else { 1.0 });
+        context.set_global_alpha(if is_faint { 0.6 } else { 1.0 });
         let colour = if would_flicker(is_calm, node) {
             &palette.faint
         } else {

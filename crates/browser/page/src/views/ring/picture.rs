@@ -3,6 +3,7 @@
 use std::cell::Cell;
 
 use leptos::prelude::*;
+use page_protocol::StagePart;
 use raft_core::{Duration, Instant, NodeId};
 use story::cluster::Cluster;
 use story::flights::Flight;
@@ -36,6 +37,12 @@ pub(crate) struct Picture<'a> {
     pub(crate) lit: Option<&'a (Flight, String)>,
     /// The node that the sentence is about.
     pub(crate) actor: Option<NodeId>,
+    /// Whether it leaves out the arcs of the timers.
+    pub(crate) hides_timers: bool,
+    /// Whether a pre-vote that succeeds has no words.
+    pub(crate) hides_pre_votes: bool,
+    /// The directions of links with another delay or loss than most.
+    pub(crate) unusual_links: Vec<(NodeId, NodeId)>,
 }
 
 /// Calls `paint` with the picture of the page's next frame.
@@ -57,5 +64,11 @@ pub(super) fn of_page(model: &Model, paint: impl FnOnce(&Picture)) {
         read_since: model.read_since(),
         lit: model.lit_message(),
         actor: model.lit_node(),
+        hides_timers: model
+            .lesson()
+            .as_ref()
+            .is_some_and(|view| view.hides(StagePart::Timers)),
+        hides_pre_votes: model.hides_pre_votes(),
+        unusual_links: model.unusual_links(),
     });
 }

@@ -1,7 +1,7 @@
 //! The verdict on a change of Raft: in the sheet *Rules*, and around the story of its run.
 
 use leptos::prelude::*;
-use page_protocol::{ChangeCost, ChangeOfRaft, SearchedRuns, SearchedStates, VerdictKind};
+use page_protocol::{ChangeCost, ChangeOfRaft, LIVE, SearchedRuns, SearchedStates, VerdictKind};
 use trace::rules::title;
 
 use super::open;
@@ -36,7 +36,15 @@ fn shown_change(model: &Model) -> Option<(ChangeOfRaft, bool)> {
     let (panel, edits) = (model.panel(), &model.panel().ablation.edits);
     let found = with_trial(|trial| trial.is_shown(panel).then(|| (trial.change.clone(), true)));
     let edited = || (!edits.is_empty()).then(|| (ChangeOfRaft::Edits(edits.clone()), false));
-    found.or_else(edited).filter(|_| !model.shows_lesson())
+    let is_linked = model.shared_run().is_some() && model.shown_run() != LIVE;
+    let switched = || match panel.ablation.rules.ablated()[..] {
+        [rule] if is_linked => Some((ChangeOfRaft::Without(rule), false)),
+        _ => None,
+    };
+    found
+        .or_else(edited)
+        .or_else(switched)
+        .filter(|_| !model.shows_lesson())
 }
 
 /// Returns the search and its answer, in place of the sheet's rows.
@@ -109,17 +117,31 @@ pub(crate) fn RunVerdict() -> impl IntoView {
                 view! {
                     {meaning()}
                     <div hidden=trial_flag(|trial| trial.search == Search::Ended)>{progress()}</div>
-                    <button class="next" data-do="play-found" hidden=is_this_run on:click=act(play)>"Play the run with the harm"</button>
+                    <button data-do="play-found" hidden=is_this_run on:click=act(play)>"Play the run with the harm"</button>
                     <button class="bounds-link" hidden=trial_flag(|trial| trial.verdict.as_ref().is_none_or(|it| it.searched.is_none())) on:click=details>"What was tried"</button>
                 }
             });
-            let head = if is_found { headline() } else { view! { <h3>"An edited run"</h3> }.into_any() };
+            let name = if matches!(change, ChangeOfRaft::Edits(_)) { "An edited run" } else { "A run with a rule off" };
+            let head = if is_found { headline() } else { view! { <h3>{name}</h3> }.into_any() };
             view! { <div class="change-verdict" role="group" aria-label="Verdict">{head}{code(change)}{found}</div> }.into_any()
         })
     }
 }
 
-/// What a person can do next with a changed run.
+/// What the guide at the player offers when a changed run has been played.
+#[component]
+pub(crate) fn RunGuide() -> impl IntoView {
+    let is_changed = Memo::new(|_| shown_change(&model()).is_some());
+    view! {
+        <div class="next-step" hidden=flag(move |model| !is_changed.get() || model.plays_past())>
+            <p>"And real Raft?"</p>
+            <button class="next" data-do="same-moves" aria-haspopup="dialog"
+                on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
+        </div>
+    }
+}
+
+/// What else a person can do with a changed run.
 #[component]
 pub(crate) fn RunActions() -> impl IntoView {
     let shown = Memo::new(|_| shown_change(&model()));
@@ -140,8 +162,6 @@ pub(crate) fn RunActions() -> impl IntoView {
     });
     view! {
         <div class="card-actions change-actions" hidden=is_hidden>
-            <button class="next" data-do="same-moves" aria-haspopup="dialog"
-                on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
             <button data-do="try-change" hidden=lacks_dare on:click=with_change(try_it)>"Try it yourself"</button>
             <button data-do="change-again" on:click=with_change(change_again)>"Change it again"</button>
             <button data-do="share-change" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.copy_link)()))>"Copy link"</button>

@@ -35,14 +35,15 @@ pub(crate) fn ExtensionSettings() -> impl IntoView {
         }
     };
     view! {
-        <h3>"Extensions"</h3>
-        <p class="hint">{text(move |model| scope(model).to_owned())}</p>
+        <details id="settings-extensions"><summary>"Extensions"</summary>
+        <p class="hint"><span>"Most come from the dissertation of Diego Ongaro, an author of the Raft paper."</span>" "<span>{text(move |model| scope(model).to_owned())}</span></p>
         <fieldset class="extensions" aria-label="Extensions" disabled=flag(are_fixed)>
             {Feature::ALL.iter().copied().map(switch).collect_view()}
             <h3>"Priorities"</h3>
             <p class="hint">"When the leader is gone, the voter with the highest priority (0 to 100) starts the first election."</p>
             <div class="priorities">{move || (1..=count.get() as u8).map(NodeId).map(priority).collect_view()}</div>
         </fieldset>
+        </details>
     }
 }
 

@@ -1,13 +1,15 @@
-//! Shows one panel or a lesson alone, for a frame in another page, and gives teachers the code of such a frame.
+//! Shows the calm page, one panel or a lesson alone, for a frame in another page, and gives teachers the code of such a frame.
 
 use leptos::prelude::*;
+use node::protocol::WORKERS_MAX;
 use translation::link::{Link, Target};
 use wasm_bindgen::JsValue;
 use web_sys::{Event, MouseEvent};
 
+use crate::model::Command;
 use crate::shell::browser::clipboard;
 use crate::shell::frames;
-use crate::shell::host::{model, notify};
+use crate::shell::host::{model, notify, send};
 use crate::shell::learn::learning::learning;
 use crate::shell::sharing::{copy_link, link_to};
 use crate::shell::{browser, stored_settings};
@@ -19,7 +21,8 @@ use crate::views::queue::queue_box;
 const DIALOG: &str = "embed-dialog";
 
 /// What a frame can show: its word in the address, its name, and a good height in pixels.
-const PARTS: [(&str, &str, u32); 5] = [
+const PARTS: [(&str, &str, u32); 6] = [
+    ("page", "Cluster, queue and logs", 720),
     ("cluster", "Cluster", 480),
     ("logs", "Logs", 440),
     ("timeline", "Timeline", 560),
@@ -27,7 +30,7 @@ const PARTS: [(&str, &str, u32); 5] = [
     ("lesson", "Lesson", 780),
 ];
 
-/// Applies the setting `embed` of the address.
+/// Applies the settings `embed` and `edit` of the address.
 pub(crate) fn start() {
     let part = PARTS
         .into_iter()
@@ -38,6 +41,9 @@ pub(crate) fn start() {
             // This frame shows the queues below the logs.
             queue_box::open_all_queues();
         }
+    }
+    if let Some(edits) = stored_settings::address_value("edit") {
+        send(Command::OpenRules(Some(edits)));
     }
 }
 
@@ -87,12 +93,11 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
         let part = PARTS
             .into_iter()
             .find(|(word, ..)| picked.get().as_deref() == Some(*word) && possible(word));
-        part.unwrap_or(PARTS[if has_lesson() { PARTS.len() - 1 } else { 0 }])
+        part.unwrap_or(PARTS[0])
     };
-    let code = move || {
-        let (word, _, height) = chosen();
-        frame_link(word).frame_code(height)
-    };
+    let nodes = RwSignal::new(model().founders());
+    let link = move || frame_link(chosen().0, nodes.get());
+    let code = move || link().frame_code(chosen().2);
     let options = PARTS.map(|(word, name, ..)| {
         view! { <option value=word disabled=move || word == "lesson" && !has_lesson()>{name}</option> }
     });
@@ -113,10 +118,15 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
             <label class="row"><span>"What to show"</span>
                 <select prop:value=move || chosen().0 on:change=pick>{options.collect_view()}</select>
             </label>
-            <p>"The frame shows the open lesson, or else a live cluster. To embed the shown instant, use Share ▸ More ▸ Link to this instant first."</p>
+            <label class="row"><span>"Nodes"</span>
+                <select data-do="frame-nodes" on:change=widgets::on(move |event: Event| nodes.set(event_target_value(&event).parse().unwrap_or(1)))>
+                    {(1..=WORKERS_MAX).map(|count| view! { <option value=count selected=count == nodes.get_untracked()>{count}</option> }).collect_view()}
+                </select>
+            </label>
+            <p>"The frame shows the open lesson or the edit of the shown run, or else a live cluster. To embed the shown instant, use Share ▸ More ▸ Link to this instant first."</p>
             <textarea class="mono" rows="4" readonly aria-label="Code of the frame"
                 prop:value=text(move |_| if is_open() { code() } else { String::new() })></textarea>
-            <p>{text(move |_| if is_open() { frame_link(chosen().0).with_warnings("") } else { String::new() })}</p>
+            <p>{text(move |_| if is_open() { link().with_warnings("") } else { String::new() })}</p>
             <p><button on:click=copy>"Copy the code"</button>" "<span role="status">{outcome}</span></p>
             <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Close"</button></div>
         </dialog>
@@ -129,8 +139,16 @@ pub(crate) fn open() {
     frames::touch();
 }
 
-/// Returns the link for a frame with one part of this page.
-fn frame_link(part: &str) -> Link {
-    let lesson = model().name_in_gallery().cloned().filter(|_| part == "lesson");
-    link_to(Target::Frame(part, lesson.as_deref()))
+/// Returns the link for a frame with one part of this page, and a live cluster of so many nodes.
+fn frame_link(part: &str, nodes: usize) -> Link {
+    let (model, nodes) = (model(), nodes.to_string());
+    let lesson = model.name_in_gallery().filter(|_| matches!(part, "lesson" | "page"));
+    let edits = Vec::from_iter(model.panel().ablation.edits.all().iter().map(trace::edits::text)).join("; ");
+    let mut fields = vec![("embed", part), ("nodes", &nodes)];
+    match lesson {
+        Some(name) => fields.push(("learn", name)),
+        None if part == "page" && !edits.is_empty() && !model.shows_lesson() => fields.push(("edit", &edits)),
+        None => {}
+    }
+    link_to(Target::Frame(&fields))
 }

@@ -12,6 +12,7 @@ use web_sys::Element;
 use crate::shell::browser;
 use crate::state::ring::count::{Count, Counted, count};
 use crate::state::ring::cuts::{self, Group};
+use crate::state::ring::pre_votes::will_pass_pre_vote;
 use crate::state::stage::log_table;
 use crate::views::common::canvas;
 use crate::views::common::screen::{Screen, Source};
@@ -21,7 +22,7 @@ use crate::views::ring::geometry::{ASPECT, DRAWN_MAX, centre_of, node_radius};
 use crate::views::ring::wall_geometry::are_on_one_side;
 
 /// What a count must not cover, besides the nodes.
-const TAKEN: &str = ".node-more, .side-size, .you, .tickets, .you-says, .ring-stage:has(.walls[hidden]) .link.cut span";
+const TAKEN: &str = ".node-more, .side-size, .you, .tickets, .you-says";
 /// The gap around a count, as a part of a node's radius. It clears the light around a node.
 const GAP: f64 = 0.27;
 /// At the end of a run, a sentence that is older than this says nothing about the count.
@@ -35,6 +36,8 @@ struct Shown {
     words: (String, String),
     /// The sign of the counted entry in the table of the logs; for an entry of an earlier term, its index.
     sign: String,
+    /// Whether another count matters more. This one then has no words.
+    is_minor: bool,
 }
 
 /// All counts of a ring.
@@ -74,7 +77,8 @@ fn shown(screen: &Screen) -> Vec<Shown> {
     let counting = cluster
         .nodes()
         .filter(|node| !is_fast || (node.role() == Some(Role::Leader) && is_stuck(node)));
-    counting
+    let mut all: Vec<Shown> = counting
+        .filter(|node| !(screen.hides_pre_votes() && will_pass_pre_vote(cluster, node)))
         .filter_map(|node| {
             let count = count(cluster, node, told.as_ref().map(|it| &it.claim), lanes)?;
             let sign = match count.what {
@@ -88,9 +92,17 @@ fn shown(screen: &Screen) -> Vec<Shown> {
                 words: count.words(node),
                 count,
                 sign,
+                is_minor: true,
             })
         })
-        .collect()
+        .collect();
+    // The large one comes first, so it has the first choice of room.
+    let lit = screen.lit_node();
+    if let Some(main) = (0..all.len()).min_by_key(|at| (lit != Some(all[*at].id), !all[*at].count.is_decided)) {
+        all[..=main].rotate_right(1);
+        all[0].is_minor = false;
+    }
+    all
 }
 
 fn one(all: Memo<Vec<Shown>>, id: NodeId) -> Item {
@@ -108,7 +120,7 @@ fn one(all: Memo<Vec<Shown>>, id: NodeId) -> Item {
             }))
         };
         view! {
-            <div class=says(|it| if it.count.is_decided { "count decided" } else { "count" }.to_owned()) role="img" data-count=id.0.to_string()
+            <div class=says(|it| if it.is_minor { "count minor" } else if it.count.is_decided { "count decided" } else { "count" }.to_owned()) role="img" data-count=id.0.to_string()
                 aria-label=says(|it| format!("{}, {}, {}", it.id, it.words.0, it.words.1)) style:--c=says(|it| canvas::term_variable(it.count.term))>
                 <p><u>{says(|it| it.sign.clone())}</u><b>{says(|it| it.words.0.clone())}</b><span class="needed">{says(|it| it.words.1.clone())}</span></p>
                 <div>{row(0)}</div><div>{row(1)}</div>

@@ -66,6 +66,11 @@ fn said(screen: &Screen) -> Said {
     let harm = screen.harm();
     let (state, detail) = match (screen.page().is_some_and(is_first_screen), cluster.are_processes()) {
         _ if harm.is_some() => (harm.map(Harm::headline).unwrap_or_default().to_owned(), String::new()),
+        // A phone has the text of a dare below the logs.
+        _ if screen.dare().is_some_and(|dare| dare.stands_at == dare.began) => (
+            screen.lesson(|view| view.title.clone()).unwrap_or_default(),
+            String::new(),
+        ),
         (true, true) => ("A Raft cluster of real servers".to_owned(), String::new()),
         (true, false) => ("A real Raft cluster in this tab".to_owned(), String::new()),
         (false, _) => (headline.to_string(), headline.detail()),

@@ -116,9 +116,9 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
             <div class="log-foot">
                 <p class="log-key" hidden=source.flag(is_early)>
                     <span data-word="committed"><i class="firm"></i>"committed"</span><span data-word="uncommitted"><i></i>{source.text(outline_meaning)}</span>
-                    <span data-word="term">"numbers: terms"</span><span data-word="snapshot"><i class="snapshot"></i>"snapshot"</span>
+                    <span data-word="term">"numbers: terms"</span><span class="of-badges" data-word="term"><i class="badge"></i>"its term"</span><span data-word="snapshot"><i class="snapshot"></i>"snapshot"</span>
                     <span data-word="configuration"><i class="new-members"></i>"members"</span><span data-word="no-op"><i class="no-op"></i>"new leader"</span>
-                    <span data-word="session"><i class="set-up"></i>"setup"</span><span data-word="writing"><i class="unflushed"></i>"writing"</span>
+                    <span data-word="session"><i class="set-up"></i>"bookkeeping"</span><span data-word="writing"><i class="unflushed"></i>"writing"</span>
                 </p>
                 {source.is_page().then(|| log_tools::slider(scroll))}
             </div>
@@ -131,7 +131,7 @@ fn outline_meaning(screen: &Screen) -> String {
     if screen.cluster.members_only().all(Node::is_up) {
         "not yet"
     } else {
-        "not known"
+        "maybe not"
     }
     .to_owned()
 }
@@ -195,24 +195,13 @@ fn follow_lit_row(source: Source, scroller: NodeRef<Div>) {
     }));
 }
 
-fn heading((position, (terms, width)): (usize, &(Vec<Term>, u32))) -> Item {
-    let (terms, width) = (terms.clone(), *width);
-    item(
-        format!(
-            "{position} {width} {}",
-            terms.iter().map(Term::to_string).collect::<String>()
-        ),
-        move || {
-            let name = |term: &Term| {
-                let words = match width {
-                    NUMBER_WIDTH_MIN.. => term.0.to_string(),
-                    _ => String::new(),
-                };
-                view! { <u style:--c=canvas::term_variable(*term)>{words}</u> }
-            };
-            view! { <span style:--w=width.to_string()>{terms.iter().map(name).collect_view()}</span> }
-        },
-    )
+fn heading((position, &(term, width)): (usize, &(Option<Term>, u32))) -> Item {
+    item(format!("{position} {width} {term:?}"), move || {
+        let name = term.filter(|_| width >= NUMBER_WIDTH_MIN).map(|term| {
+            view! { <u style:--c=canvas::term_variable(term)>{term.0.to_string()}</u> }
+        });
+        view! { <span style:--w=width.to_string()>{name}</span> }
+    })
 }
 
 fn row(source: Source, table: Table, scroll: Scroll, id: NodeId) -> impl IntoView {
@@ -317,11 +306,10 @@ fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
     let term = cell.term.unwrap_or_default().0.to_string();
     let (kind, sign, title) = match &cell.content {
         Content::Term(_) => ("", &*term, "The term of this entry"),
-        Content::InSnapshot => ("set-up", "", "An old entry, kept only as its result"),
+        Content::InSnapshot => ("replaced", "", "An old entry, kept only as its result"),
         Content::SetUp => ("set-up", "", "An entry that prepares a client or a queue"),
         Content::NoOp => ("no-op", "", "The first entry of a new leader"),
         Content::Word(word) => ("worded", &**word, ""),
-        Content::Blank => ("", "", "An entry without a command"),
         Content::Members => ("new-members", "", "An entry that changes the members"),
         Content::NewDisk => ("new-members", "", "An entry that admits the new disk of a node"),
         Content::Repeat(sign) => ("sent-again", &**sign, "The client sent this request again"),
@@ -356,16 +344,16 @@ fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
         .term
         .map_or_else(|| "var(--faint)".to_owned(), canvas::term_variable);
     let (question, sign, width) = (why::of_entry(node, cell.index), sign.to_owned(), cell.width);
-    let (id, index) = (node.id, cell.index.0);
+    let (id, index, badge) = (node.id, cell.index.0, cell.shows_term.then(|| term.clone()));
     // The glossary says more than a tooltip.
     let words = screen
         .is_unfolded(Part::Logs)
         .then(|| words::in_log(screen.cluster, node, cell.index).join(" "));
     let title = words.is_none().then_some(title);
     item(
-        format!("{} {class} {sign} {colour} {width} {words:?}", cell.index),
+        format!("{} {class} {sign} {colour} {width} {words:?} {badge:?}", cell.index),
         move || {
-            view! { <i class=class title=title data-word=words data-why=question data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
+            view! { <i class=class title=title data-word=words data-why=question data-term=badge data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
         },
     )
 }

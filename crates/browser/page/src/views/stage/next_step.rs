@@ -5,6 +5,7 @@ use raft_core::Standing;
 use story::Suggestion;
 use web_sys::MouseEvent;
 
+use super::wall::CutButton;
 use crate::model::Command;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
@@ -12,11 +13,12 @@ use crate::views::asking::question_views;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, flag, text};
 use crate::views::learn::gallery;
+use crate::views::learn::lesson::dare;
 use crate::views::queue::queue_box::push_label;
 use crate::views::ring::members;
 use crate::views::settings::delete_dialogs;
 
-/// The question, and the filled button that answers it.
+/// The one guide: a question, and the filled button that answers it. The tour, a dare and a verdict take turns here.
 #[component]
 pub(crate) fn NextStep() -> impl IntoView {
     let next = Memo::new(move |_| {
@@ -38,13 +40,15 @@ pub(crate) fn NextStep() -> impl IntoView {
         }
     });
     view! {
-        {question_views::slot(|views| (views.welcome_back)())}
-        <div class="next-step">
+        <div class="guide" role="group" aria-label="Next step" tabindex="-1">
+        {question_views::slot(|views| (views.guide)())}{dare::guide(|| view! { <CutButton /> }.into_any())}
+        <div class="next-step of-tour" hidden=flag(move |model| next.read().is_none() || model.shows_lesson())>
             // On the first screen, the sentence is the question.
             <p hidden=flag(|model| model.is_untouched())>{said(Suggestion::question)}</p>
             <button class="next" data-do="suggestion" aria-description=said(Suggestion::question)
                 data-next="[data-do=slow-pause]"
                 hidden=flag(move |_| next.read().is_none()) on:click=accept>{label}</button>
+        </div>
         </div>
     }
 }

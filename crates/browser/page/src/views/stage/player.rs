@@ -16,7 +16,7 @@ use crate::views::common::widgets::{self, act, flag, text};
 /// The button that gets the focus from one that disappears.
 const PAUSE: &str = "[data-do=slow-pause]";
 
-/// The pace, and after a person's first action the buttons that go by sentence and stop time.
+/// *Pause* and the pace, and after a person's first action the buttons that go by sentence.
 #[component]
 pub(crate) fn Player() -> impl IntoView {
     let is_paused = |model: &Model| {
@@ -62,18 +62,17 @@ pub(crate) fn Player() -> impl IntoView {
         <div class="pace" role="group" aria-label="Slow motion">
             <button class="turn" data-do="previous-sentence" aria-label="Previous sentence" title="Previous sentence" hidden=flag(is_early)
                 aria-disabled=inactive(|model| model.previous_sentence().is_none()) on:click=back>"‹"</button>
-            <button data-do="slow-pause" hidden=flag(is_early)
-                class=text(move |model| if is_paused(model) { "next" } else { "" }.to_owned()) on:click=pause>
+            <button data-do="slow-pause" class=text(move |model| if is_paused(model) { "next" } else { "" }.to_owned()) on:click=pause>
                 {text(move |model| pause_name(model).to_owned())}
             </button>
             <button class="turn" data-do="next-sentence" aria-label="Next sentence" title="Next sentence" hidden=flag(is_early)
                 aria-disabled=inactive(|model| model.slowed().is_none() && (!model.shows_past() || model.shows_other_end())) on:click=act(|| send(PlayerCommand::Next))>"›"</button>
             <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>{choices.collect_view()}</select>
+            <WhyButton />
             <button data-do="slow-skip" data-next=PAUSE hidden=flag(|model| model.slowed().is_none()) on:click=act(|| send(PlayerCommand::Skip))>"Skip"</button>
             <span class="pace-state">{text(state)}</span>
             <button data-do="back-to-now" data-next=PAUSE hidden=flag(|model| !offers_present(model))
                 on:click=act(|| send(PlayerCommand::ShowPresent))>"Back to live"</button>
-            <WhyButton />
         </div>
     }
 }
@@ -101,7 +100,7 @@ fn state(model: &Model) -> String {
         Some(_) if model.shows_past() => "A replay".to_owned(),
         _ if model.shows_past() => "An earlier instant".to_owned(),
         _ if signals().stopped.get() => "Time stands still".to_owned(),
-        Some(slowed) if !slowed.has_stills && slowed.slowest > 1 => format!("up to {} × slower", slowed.slowest),
+        Some(slowed) if !slowed.has_stills && slowed.slowest > 1 => "Slow motion".to_owned(),
         _ => String::new(),
     }
 }

@@ -119,7 +119,7 @@ fn said(model: &Model) -> Said {
 
 /// Returns why time waits in a dare: for the first move, at a hold, or at the harm. After any other turn, its last sentence stays.
 fn at_stop_of_dare(model: &Model) -> Option<Said> {
-    let dare = model.dare_at_stop().filter(|_| !asking::is_card_open())?;
+    let dare = model.dare_at_stop().filter(|_| !asking::with_why(|_| true))?;
     let goal = || (learning().lesson).with_untracked(|view| view.as_ref()?.task.as_ref()?.goals.first().cloned());
     let is_harm = dare.shows_win();
     let text = match dare.harm {

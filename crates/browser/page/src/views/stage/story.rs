@@ -117,6 +117,7 @@ fn episode(episode: &Episode) -> Item {
 fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
     let (at, words) = (told.at, told.claim.to_string());
     let (question, differs) = (why::of_sentence(told), told.claim.first_difference().is_some());
+    let is_pre_vote = matches!(told.claim, story::Claim::TimesOut { term: None, .. });
     let told = told.clone();
     item(format!("{} {} {words}", place.told, at.0), move || {
         let class = text(move |model| {
@@ -137,6 +138,7 @@ fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
             },
             |before, now| before.map(Option::is_some) != now.map(Option::is_some),
         );
+        let is_unnamed = flag(move |model| is_pre_vote && model.hides_pre_votes());
         // In the present, a sentence appears when the one before it has been read.
         let is_unread =
             flag(move |model| !model.is_looking_back() && model.shown_place().is_some_and(|shown| shown < place));
@@ -157,7 +159,7 @@ fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
                     tabindex=text(move |model| if is_current(model, place.episode) { "0" } else { "-1" }.to_owned())>
                     <span data-differs=differs>{words}</span>
                 </button>
-                {move || current(message).map(asking::message_button)}
+                <div class="sent" hidden=is_unnamed>{move || current(message).map(asking::message_button)}</div>
                 {move || cost.filter(|_| is_asked.get()).map(|cost| view! { <small>{cost.to_string()}</small> })}
             </li>
         }

@@ -10,6 +10,7 @@ use web_sys::{Element, MouseEvent};
 use crate::model::Command;
 use crate::shell::browser;
 use crate::shell::host::send;
+use crate::shell::learn::learning::learning;
 use crate::state::ring::cuts::{self, Border, Group, SideClaim};
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{self, Item, flag, item, list, text};
@@ -40,6 +41,17 @@ pub(crate) fn CutButton() -> impl IntoView {
         <button class="cut-button" data-do=either("cut", "repair") hidden=is_useless on:click=press
             title=either("Cut the leader and a minority off from the other nodes", "Repair all links")>{either("Cut", "Repair")}</button>
     }
+}
+
+/// That button in the corner of the ring. A dare has it among its moves.
+#[component]
+pub(crate) fn CornerCut() -> impl IntoView {
+    let is_dare = Memo::new(|_| {
+        learning()
+            .lesson
+            .with(|view| view.as_ref().is_some_and(|view| view.dare().is_some()))
+    });
+    move || (!is_dare.get()).then(|| view! { <CutButton /> }.into_any())
 }
 
 /// The walls, and the size of each side.

@@ -1,4 +1,4 @@
-//! Controls of time: play, pause, a single step, and the speed.
+//! The clock of the unfolded timeline: the shown instant, a single step, and the speed. A frame without the stage also has the player's *Pause*.
 
 use js_sys::Math;
 use leptos::html::Input;
@@ -9,9 +9,9 @@ use web_sys::HtmlInputElement;
 
 use crate::model::player::PlayerCommand;
 use crate::model::{Command, Model, STEP};
-use crate::shell::browser;
 use crate::shell::host::{model, send, settings_with};
 use crate::shell::signals::signals;
+use crate::shell::{browser, stored_settings};
 use crate::state::folds::Part;
 use crate::views::common::widgets::{self, act, clock, text};
 
@@ -41,14 +41,12 @@ pub(crate) fn Transport() -> impl IntoView {
         }
     });
     view! {
-        <button id="play-button" class=text(|model| if model.shown_time_runs() { "" } else { "on" }.to_owned())
-            aria-label=text(|model| if model.shown_time_runs() { "Pause" } else { "Play" }.to_owned())
-            title="Stop time, or let it run (Space)" on:click=run>
-            {text(|model| if model.shown_time_runs() { "❚❚" } else { "▶" }.to_owned())}
-        </button>
-        <button aria-label="Step" title=format!("Let {} ms of time pass, then stop (G); in the past, go to the next event", STEP.0 / 1_000)
-            on:click=step>"▶|"</button>
+        {stored_settings::address_says("embed", "timeline").then(|| view! {
+            <button id="play-button" on:click=run>{text(|model| if model.shown_time_runs() { "Pause" } else { "Go on" }.to_owned())}</button>
+        }.into_any())}
         <output class="num time" aria-label="Instant that is shown">{text(shown_time)}</output>
+        <button aria-label="Step" title=format!("Let {} ms of time pass, then stop (G); in the past, go to the next event", STEP.0 / 1_000)
+            on:click=step>"Step"</button>
         <label class="stat speed">"speed"
             <input node_ref=slider type="range" min="-3" max="1" step="0.01" aria-label="Speed"
                 aria-valuetext=text(move |model| format!("{} times", rate(model)))

@@ -241,7 +241,10 @@ impl Sides {
         let title = text(move |_| {
             self.look(|it| match (side, it.restores_rule()) {
                 (0, false) => "What happened".to_owned(),
-                (0, true) => "Without the rule".to_owned(),
+                (0, true) => match it.dared_rule() {
+                    Some(rule) => format!("Without the rule “{}”", trace::rules::title(rule)),
+                    None => "With the change".to_owned(),
+                },
                 _ => it.question.clone(),
             })
         });

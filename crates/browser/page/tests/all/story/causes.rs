@@ -206,7 +206,7 @@ fn a_lost_majority_names_its_rule_and_a_call_that_is_given_up_is_no_answer() {
     with_an_item(1, |stage, _| {
         stage.act([1, 2, 3].map(|places| ToldAct::Crash(follower(stage, places))));
         assert!(text(last_action(stage.story())).ends_with("New writes wait: at most 2 may fail."));
-        assert!(text(last_action(stage.story())).contains("3 of 5 nodes, and also 3 of 4."));
+        assert!(text(last_action(stage.story())).contains("more than half of all voters. Here that takes 3 nodes."));
         stage.act(push(7));
         stage.run(REST);
         stage.act([ToldAct::GiveUp]);

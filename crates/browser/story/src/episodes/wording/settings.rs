@@ -23,6 +23,20 @@ pub(super) fn new_values(setting: Setting) -> String {
             let loss = format!("About {loss_percent} % of them get lost.");
             format!("{delay} {loss}")
         }
+        Setting::Link {
+            from,
+            to,
+            delay_ms,
+            loss_percent: 0,
+        } => format!("Messages from {from} to {to} now take {delay_ms} ms."),
+        Setting::Link {
+            from,
+            to,
+            delay_ms,
+            loss_percent,
+        } => {
+            format!("Messages from {from} to {to} now take {delay_ms} ms, and {loss_percent} % get lost.")
+        }
         Setting::Timers {
             timeout_ms: (least, most),
             heartbeat_ms,

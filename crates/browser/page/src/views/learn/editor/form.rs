@@ -9,7 +9,7 @@ use super::with_editor;
 use crate::model::editor::EditorCommand;
 use crate::shell::host::{model, send};
 use crate::shell::learn::own_lessons;
-use crate::state::learn::step_form::StepForm;
+use crate::state::learn::step_form::{StepForm, choice_parts};
 use crate::views::common::widgets::{self, Flag, Text, act, clock, flag, item, list, pressed};
 
 const CHOICES_MAX: usize = 6;
@@ -64,6 +64,7 @@ pub(super) fn form() -> impl IntoView {
             <label><span>"Caption"</span>
                 <textarea name="caption" rows="3" prop:value=step.caption on:input=typed(|step, text| step.caption = text)></textarea>
             </label>
+            <p class="how"><span>"The run fills in these numbers:"</span>" "<code lang="en" data-own-text="">"{the leader} {the followers} {the term}"</code></p>
             {select("condition", "What the run must show here", conditions, typed(|step, text| step.condition = text))}
             <fieldset><legend>"Nodes and entry to light"</legend>{findings.members.into_iter().map(lit_node).collect_view()}{lit_entry()}</fieldset>
             {one_of("area", "Area to light", AREAS, |step| &mut step.lights.area)}
@@ -130,11 +131,21 @@ fn choice(position: usize) -> impl IntoView {
         }
         .to_owned()
     });
+    let (words, reply) = choice_parts(&text);
+    let type_words = typed(move |step, words| {
+        let text = &mut step.choices[position].0;
+        *text = [&words, choice_parts(text).1].join("\n");
+    });
+    let type_reply = typed(move |step, reply| {
+        let text = &mut step.choices[position].0;
+        *text = [choice_parts(text).0, &reply].join("\n");
+    });
     view! {
         <div class="draft-choice">
-            {line("choice", format!("Choice {}", position + 1), text, typed(move |step, text| step.choices[position].0 = text))}
+            {line("choice", format!("Choice {}", position + 1), words.to_owned(), type_words)}
             {select("meaning", "It is right if", options, picked)}
             <p class="how" role="status">{verdict}</p>
+            {line("reply", "Reply to this choice".to_owned(), reply.to_owned(), type_reply)}
         </div>
     }
 }

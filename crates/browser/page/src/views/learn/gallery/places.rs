@@ -126,7 +126,7 @@ impl Shown {
         let outline: Memo<Outline> = Memo::new(|_| {
             let names: Vec<String> = learning().cards.get().into_iter().map(|card| card.name).collect();
             // While cards arrive, the next step would change under the pointer.
-            let path = learning_path::path().filter(|_| learning::has_all_cards());
+            let path = learning_path::path().filter(|_| learning().has_all_cards.get());
             path.map_or_else(Outline::default, |path| path.outline(names))
         });
         Shown {

@@ -20,6 +20,9 @@ use crate::views::common::screen::Source;
 use crate::views::common::widgets::{Item, act, current, flag, item, list, pressed, text};
 use crate::views::queue::queue_box;
 
+/// The button that gets the focus from one that disappears with a win.
+const COMPARE: &str = "[data-do=dare-compare]";
+
 thread_local! {
     /// The name of a dare, and how many of its hints a person has asked for.
     static HINTS: ArcRwSignal<(String, usize)> = ArcRwSignal::default();
@@ -29,7 +32,7 @@ thread_local! {
 pub(super) fn parts(view: &LessonView, dare: &DareView) -> Vec<Item> {
     let task = view.task.iter().filter(|_| !is_won(view));
     let mut parts = Vec::from_iter(task.map(|task| paragraph(0, "asked", &task.text)));
-    parts.push(item("moves".to_owned(), || view! { {move_list()}{timer_choice()} }));
+    parts.push(item("moves".to_owned(), move_list));
     let hints = dare.hints.iter().take(shown_hints(view)).filter(|_| !is_won(view));
     parts.extend(hints.map(|hint| paragraph(0, "because hint", hint)));
     parts
@@ -88,20 +91,41 @@ fn waiting_nodes(model: &Model) -> Vec<NodeId> {
     running.map(|node| node.id).collect()
 }
 
-fn timer_choice() -> impl IntoView {
-    let nodes = Memo::new(|_| {
-        signals().version.track();
-        waiting_nodes(&model())
-    });
-    Effect::new(move || {
-        if !current(nodes).is_empty() {
-            browser::after(0, show_end_of_text);
-        }
-    });
+/// Returns what the guide at the player offers in a dare: the moves, the choice of a timer, or after a win the comparison.
+pub(crate) fn guide(cut_button: fn() -> AnyView) -> impl IntoView {
+    let is_dare = Memo::new(|_| with_lesson(|view| view.dare().is_some()));
+    move || {
+        is_dare.get().then(|| {
+            let nodes = Memo::new(|_| {
+                signals().version.track();
+                waiting_nodes(&model())
+            });
+            let plays = move |view: &LessonView| !is_won(view) && !view.is_elsewhere;
+            let has_ended = |model: &Model| with_lesson(|view| is_won(view) && !view.is_elsewhere) && model.slowed().is_none();
+            view! {
+                <div class="next-step dare-moves" hidden=lesson_flag(move |view| !plays(view))>
+                    <p hidden=flag(move |_| !current(nodes).is_empty())>"Your move:"</p>
+                    {timer_choice(nodes)}
+                    {cut_button()}
+                    <button data-do="dare-push" data-next=COMPARE on:click=act(|| send(Command::Push))>{Source::Page.text(queue_box::push_label)}</button>
+                    <button data-do="dare-pop" data-next=COMPARE on:click=act(|| send(Command::Pop))>"Pop"</button>
+                </div>
+                <div class="next-step" hidden=flag(move |model| !has_ended(model))>
+                    <p>"And real Raft?"</p>
+                    <button data-do="dare-compare" class="next" aria-haspopup="dialog"
+                        on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
+                </div>
+            }
+            .into_any()
+        })
+    }
+}
+
+fn timer_choice(nodes: Memo<Vec<NodeId>>) -> impl IntoView {
     let button = |id: NodeId| {
         item(id.to_string(), move || {
             view! {
-                <button data-timer=id.0.to_string() data-next="[data-do=slow-pause]" aria-label=format!("Fire the timer of {id}")
+                <button data-timer=id.0.to_string() data-next=".guide" aria-label=format!("Fire the timer of {id}")
                     on:click=act(move || send(UserAction::FireTimer(id)))>{id.0.to_string()}</button>
             }
         })
@@ -194,19 +218,14 @@ pub(super) fn DareFoot() -> impl IntoView {
     });
     view! {
         <div class="lesson-foot dare-foot" hidden=lesson_flag(|view| view.dare().is_none())>
-            // In a narrow window, the queue is far below the ring.
-            <button data-do="dare-push" hidden=lesson_flag(move |view| !plays(view)) data-next="[data-do=dare-compare]"
-                on:click=act(|| send(Command::Push))>{Source::Page.text(queue_box::push_label)}</button>
             <button data-do="dare-undo" hidden=lesson_flag(move |view| view.is_elsewhere || is_won(view) && is_solution(view)) aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
-                data-next="[data-do=dare-compare]" on:click=sending(LearnRequest::Undo)>"Undo"</button>
+                data-next=COMPARE on:click=sending(LearnRequest::Undo)>"Undo"</button>
             <button data-do="dare-hint" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
-                data-next="[data-do=dare-compare]" on:click=hint>"Hint"</button>
-            <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view) || !has_solution(view)) data-next="[data-do=dare-compare]"
+                data-next=COMPARE on:click=hint>"Hint"</button>
+            <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view) || !has_solution(view)) data-next=COMPARE
                 on:click=sending(LearnRequest::ShowSolution)>"Show me"</button>
-            <button data-do="dare-prove" hidden=lesson_flag(move |view| !has_ended(view) || !lacks_proof(view)) data-next="[data-do=dare-compare]"
+            <button data-do="dare-prove" hidden=lesson_flag(move |view| !has_ended(view) || !lacks_proof(view)) data-next=COMPARE
                 on:click=act(|| send(Command::Pop))>{lesson_text(proof_label)}</button>
-            <button data-do="dare-compare" class="on" aria-haspopup="dialog" hidden=lesson_flag(move |view| !has_ended(view))
-                on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
             <button data-do="dare-link" hidden=lesson_flag(move |view| !has_ended(view))
                 on:click=act(|| question_views::call(|views| (views.copy_dare_link)()))>"Copy link"</button>
             <button data-do="dare-try" hidden=lesson_flag(move |view| !has_ended(view) || !is_solution(view)) data-next="[data-do=dare-hint]"

@@ -22,7 +22,7 @@ pub(super) fn follow() {
         let (before, view) = (before.flatten(), learning().lesson.get());
         let lights = |view: &Option<LessonView>| view.as_ref().map(|view| view.lights.clone()).unwrap_or_default();
         // A frame with a single panel keeps showing that panel.
-        if browser::find("[data-embed]:not([data-embed=lesson])").is_some() {
+        if browser::find("[data-embed]:not([data-embed=lesson], [data-embed=page])").is_some() {
             return view;
         }
         untrack(|| {
@@ -81,17 +81,12 @@ fn show_text(takes_focus: bool, is_new: bool) {
         // On a phone, the focus would scroll the ring out of sight, although a step or its answer plays there.
         let options = FocusOptions::new();
         options.set_prevent_scroll(true);
-        let _ = body.focus_with_options(&options);
+        // The moves of a dare are at the player. Screen readers get its text as a live region.
+        let target = browser::find("[data-needs~=dare] .guide").unwrap_or(body);
+        let _ = target.focus_with_options(&options);
         if is_new {
             browser::window().scroll_to_with_x_and_y(0.0, 0.0);
         }
-    }
-}
-
-/// Scrolls a narrow page until the logs are in view below the text.
-pub(super) fn show_logs() {
-    if let Some(logs) = browser::find(".side > .log-table") {
-        logs.scroll_into_view_with_bool(false);
     }
 }
 

@@ -51,6 +51,9 @@ fn picture(slide: &Slide, motion: f64) -> Picture<'_> {
         is_calm: slide.is_calm,
         timeout_max: slide.still.timeout_max,
         read_since: None,
+        hides_timers: false,
+        hides_pre_votes: true,
+        unusual_links: Vec::new(),
         lit: None,
         actor: None,
     }

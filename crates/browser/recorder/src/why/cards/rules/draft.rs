@@ -101,7 +101,7 @@ impl Draft {
         self.check(
             theirs >= ours,
             [
-                "The sender’s term is not older than its own.",
+                "The sender’s term is at least as high as its own.",
                 "The sender’s term is older than its own.",
             ],
             values,
