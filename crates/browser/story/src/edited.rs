@@ -15,10 +15,10 @@ const QUOTED_MAX: usize = 32;
 /// A statement about nodes that follow an edit, or lack a rule.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "the comment of each variant explains its fields")]
-pub enum OfEdit {
+pub enum OfChange {
     /// The node comes to the line of this edit.
     Asks { node: NodeId, edit: Edit },
-    /// The line has these arguments there. [`OfEdit::Decides`] follows.
+    /// The line has these arguments there. [`OfChange::Decides`] follows.
     Sees {
         node: NodeId,
         edit: Edit,
@@ -77,11 +77,11 @@ impl Guard {
     }
 }
 
-impl OfEdit {
+impl OfChange {
     /// Returns the statements about the first difference, which this edit has made.
-    pub fn of_difference(first: &FirstDifference, edit: &Edit) -> Vec<OfEdit> {
+    pub fn of_difference(first: &FirstDifference, edit: &Edit) -> Vec<OfChange> {
         let (node, values) = (first.node, || (edit.clone(), first.arguments.clone()));
-        let mut all = vec![OfEdit::Asks {
+        let mut all = vec![OfChange::Asks {
             node,
             edit: edit.clone(),
         }];
@@ -90,54 +90,54 @@ impl OfEdit {
             && with_values(edit, &first.arguments).len() <= QUOTED_MAX;
         if !is_plain && situation(node, edit.line(), &first.arguments).is_some() {
             let (edit, arguments) = values();
-            all.push(OfEdit::Sees { node, edit, arguments });
+            all.push(OfChange::Sees { node, edit, arguments });
         }
         let (edit, arguments) = values();
-        all.push(OfEdit::Decides { node, edit, arguments });
+        all.push(OfChange::Decides { node, edit, arguments });
         all
     }
 
     /// Returns the statements about a stall without a leader.
-    pub(crate) fn of_leaderless(cluster: &Cluster) -> Vec<OfEdit> {
+    pub(crate) fn of_leaderless(cluster: &Cluster) -> Vec<OfChange> {
         let term = cluster.term();
         let stands = |node: &&Node| node.role() == Some(Role::Candidate) && node.term() == term;
         let candidates = cluster.nodes().filter(stands).count();
         let others = cluster.nodes().filter(|node| node.is_up()).count() - candidates;
         let is_split = candidates > 1 && 2 * (others + 1) <= cluster.nodes().count();
-        let split = is_split.then_some(OfEdit::VotesSplit { candidates, term });
-        split.into_iter().chain([OfEdit::Leaderless { term }]).collect()
+        let split = is_split.then_some(OfChange::VotesSplit { candidates, term });
+        split.into_iter().chain([OfChange::Leaderless { term }]).collect()
     }
 
     /// Returns the node that it is about.
     pub(crate) fn actor(&self) -> Option<NodeId> {
         match *self {
-            OfEdit::Asks { node, .. }
-            | OfEdit::Sees { node, .. }
-            | OfEdit::Decides { node, .. }
-            | OfEdit::Guards { node, .. }
-            | OfEdit::FlushFails { node }
-            | OfEdit::StoresLess { node }
-            | OfEdit::FlushHangs { node }
-            | OfEdit::Torn { node }
-            | OfEdit::Flipped { node }
-            | OfEdit::StopsLeading { node } => Some(node),
-            OfEdit::RolledBack { except } => except,
-            OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } | OfEdit::VotesSplit { .. } => None,
+            OfChange::Asks { node, .. }
+            | OfChange::Sees { node, .. }
+            | OfChange::Decides { node, .. }
+            | OfChange::Guards { node, .. }
+            | OfChange::FlushFails { node }
+            | OfChange::StoresLess { node }
+            | OfChange::FlushHangs { node }
+            | OfChange::Torn { node }
+            | OfChange::Flipped { node }
+            | OfChange::StopsLeading { node } => Some(node),
+            OfChange::RolledBack { except } => except,
+            OfChange::GoesOnSo { .. } | OfChange::Leaderless { .. } | OfChange::VotesSplit { .. } => None,
         }
     }
 }
 
-impl fmt::Display for OfEdit {
+impl fmt::Display for OfChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&match self {
-            OfEdit::Asks { node, edit } => format!("{node} reaches the edited line: {}", edit.line().question()),
-            OfEdit::Sees { node, edit, arguments } => situation(*node, edit.line(), arguments).unwrap_or_default(),
-            OfEdit::Leaderless { term } => format!("No node leads, although the elections have come to {term}."),
-            OfEdit::VotesSplit { candidates, term } => {
+            OfChange::Asks { node, edit } => format!("{node} reaches the edited line: {}", edit.line().question()),
+            OfChange::Sees { node, edit, arguments } => situation(*node, edit.line(), arguments).unwrap_or_default(),
+            OfChange::Leaderless { term } => format!("No node leads, although the elections have come to {term}."),
+            OfChange::VotesSplit { candidates, term } => {
                 format!("{candidates} nodes stand in {term} at once. Each votes for itself, so the votes split.")
             }
-            OfEdit::Decides { node, edit, arguments } => decision(*node, edit, arguments),
-            OfEdit::Guards { node, from, guard } => match guard {
+            OfChange::Decides { node, edit, arguments } => decision(*node, edit, arguments),
+            OfChange::Guards { node, from, guard } => match guard {
                 Guard::Committed => {
                     format!("FTQueue’s own guard: {node} never drops a committed entry, so it ignores {from}.")
                 }
@@ -148,17 +148,21 @@ impl fmt::Display for OfEdit {
                     format!("FTQueue’s own guard: {node} ignores a message of {from} that no correct node sends.")
                 }
             },
-            OfEdit::StopsLeading { node } => format!("{node} gets a message, and stops leading."),
-            OfEdit::Torn { node } => format!("{node} was writing. Only the first part of that reaches its disk."),
-            OfEdit::Flipped { node } => format!("On the disk of {node}, a bit flips in the middle of the log."),
-            OfEdit::FlushFails { node } => format!("The disk of {node} gets a fault: it fails to flush."),
-            OfEdit::StoresLess { node } => format!("The disk of {node} gets a fault: it stores less than it is given."),
-            OfEdit::FlushHangs { node } => format!("The disk of {node} gets a fault: its flushes do not end."),
-            OfEdit::RolledBack { except: None } => "The cluster is rolled back, and begins another history.".to_owned(),
-            OfEdit::RolledBack { except: Some(node) } => {
+            OfChange::StopsLeading { node } => format!("{node} gets a message, and stops leading."),
+            OfChange::Torn { node } => format!("{node} was writing. Only the first part of that reaches its disk."),
+            OfChange::Flipped { node } => format!("On the disk of {node}, a bit flips in the middle of the log."),
+            OfChange::FlushFails { node } => format!("The disk of {node} gets a fault: it fails to flush."),
+            OfChange::StoresLess { node } => {
+                format!("The disk of {node} gets a fault: it stores less than it is given.")
+            }
+            OfChange::FlushHangs { node } => format!("The disk of {node} gets a fault: its flushes do not end."),
+            OfChange::RolledBack { except: None } => {
+                "The cluster is rolled back, and begins another history.".to_owned()
+            }
+            OfChange::RolledBack { except: Some(node) } => {
                 format!("The cluster is rolled back, but {node} keeps the data of the old history.")
             }
-            OfEdit::GoesOnSo { elections } => format!("It goes on like this, with {elections} more elections."),
+            OfChange::GoesOnSo { elections } => format!("It goes on like this, with {elections} more elections."),
         })
     }
 }

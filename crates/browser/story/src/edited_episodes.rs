@@ -2,18 +2,18 @@
 
 use raft_core::{Instant, Line, NodeId};
 
-use crate::edited::OfEdit;
+use crate::edited::OfChange;
 use crate::episodes::{Claim, Episode, Sentence};
 use crate::harm::{episode_at, insert};
 
 /// The most episodes without an action that the story tells in a row. One sentence counts the elections of the rest.
 const UNPROMPTED_MAX: usize = 3;
 
-impl OfEdit {
+impl OfChange {
     /// Reports whether a sentence of the same instant leads to it.
     fn follows(&self, told: &Claim) -> bool {
         use Claim as C;
-        let is_about_log = matches!(self, OfEdit::Asks { edit, .. } if edit.line() > Line::VotesNeeded);
+        let is_about_log = matches!(self, OfChange::Asks { edit, .. } if edit.line() > Line::VotesNeeded);
         match told {
             C::Edited(_) | C::TimesOut { .. } | C::Stands { .. } | C::Beats { .. } => true,
             C::Wins { .. } | C::Elected { .. } | C::Loses { .. } | C::Adds { .. } | C::Written { .. } => is_about_log,
@@ -26,17 +26,17 @@ impl Claim {
     /// Returns the node that decides, if it tells the first difference of an edited run.
     pub fn first_difference(&self) -> Option<NodeId> {
         match self {
-            Claim::Edited(OfEdit::Decides { node, .. }) => Some(*node),
+            Claim::Edited(OfChange::Decides { node, .. }) => Some(*node),
             _ => None,
         }
     }
 }
 
 /// Gives each statement its sentence, before those about its effects. Then shortens what repeats without any action.
-pub fn tell(episodes: &mut Vec<Episode>, statements: Vec<(Instant, OfEdit)>) {
+pub fn tell(episodes: &mut Vec<Episode>, statements: Vec<(Instant, OfChange)>) {
     for (at, statement) in statements {
         let episode = episode_at(episodes, at, "the edit decides");
-        let is_same_refusal = |told: &&mut Sentence| matches!((&told.claim, &statement), (Claim::Protects { node: one, .. }, OfEdit::Guards { node, .. }) if one == node && told.at == at);
+        let is_same_refusal = |told: &&mut Sentence| matches!((&told.claim, &statement), (Claim::Protects { node: one, .. }, OfChange::Guards { node, .. }) if one == node && told.at == at);
         if let Some(told) = episode.sentences.iter_mut().find(is_same_refusal) {
             told.claim = Claim::Edited(statement);
             continue;
@@ -91,7 +91,7 @@ fn shorten(episodes: &mut Vec<Episode>) {
                 episode,
                 episode.sentences.len(),
                 last.at,
-                Claim::Edited(OfEdit::GoesOnSo { elections }),
+                Claim::Edited(OfChange::GoesOnSo { elections }),
             );
         }
         start = kept + 1;

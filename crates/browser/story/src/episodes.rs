@@ -50,7 +50,7 @@ use trace::Guarantee;
 
 use super::cluster::Cluster;
 use super::diagnosis::{has_unseen, shortage, steady_leader};
-use super::edited::OfEdit;
+use super::edited::OfChange;
 use super::journal::{Author, JournalAction, QueueName, ToldAct, just_before};
 use calls::Calls;
 pub use claim::{Caller, Claim, Detour, Objection};
@@ -370,7 +370,7 @@ impl Story {
                 && cluster.nodes().all(|node| node.role() != Some(Role::Leader))
             {
                 self.add_closed(at, "no leader", "", self.recall(cluster));
-                for statement in OfEdit::of_leaderless(cluster) {
+                for statement in OfChange::of_leaderless(cluster) {
                     self.add_sentence(at, cluster.term(), Claim::Edited(statement));
                 }
             }

@@ -13,7 +13,7 @@ use page_protocol::{ConfirmableAction, ExportKind, Request, ToRecorder};
 use raft_core::{Edits, Features, Instant, Line, NodeId, Rule};
 use sim::{FaultKinds, Scenario, ScenarioOptions};
 use story::cards::RuleUse;
-use story::edited::OfEdit;
+use story::edited::OfChange;
 use story::journal::just_before;
 use story::requests::{EpisodeRequest as Ask, Pair, Passage};
 use story::what_if::{Change, Ending};
@@ -106,7 +106,7 @@ fn judge(tab: &mut Tab, scenario: Option<&Scenario>, findings: &mut Findings) ->
             texts.extend(rule.edited_lines.iter().map(|line| line.results()));
             texts.push(rule.outcome.clone());
         }
-        if let Claim::Edited(OfEdit::Decides { edit, arguments, .. }) = &sentence.claim {
+        if let Claim::Edited(OfChange::Decides { edit, arguments, .. }) = &sentence.claim {
             let mut shown = cards.iter().flat_map(|rule| &rule.edited_lines);
             let has_it = shown.any(|line| (&line.edit, &line.arguments) == (edit, arguments));
             findings.require(has_it, "card", &|| format!("Missing {edit:?}"));
@@ -192,7 +192,7 @@ fn the_runs_that_the_search_finds_are_told_truly_up_to_their_harm_or_stall() {
 #[test]
 fn equal_timeouts_are_said_to_split_the_votes() {
     let (_, told) = told_run(&FOUND[7]);
-    let splits = |it: &story::Sentence| matches!(it.claim, Claim::Edited(OfEdit::VotesSplit { .. }));
+    let splits = |it: &story::Sentence| matches!(it.claim, Claim::Edited(OfChange::VotesSplit { .. }));
     assert!(sentences(&told).any(splits), "{}", text(&told));
 }
 
@@ -250,16 +250,16 @@ fn the_story_of_a_switch_about_disks_tells_each_of_their_faults() {
     ] {
         let scenario = found_without(rule);
         let (_, told) = told_run(&scenario);
-        let is_planned = |statement: &OfEdit| {
+        let is_planned = |statement: &OfChange| {
             scenario.faults.iter().any(|fault| match (statement, fault.what) {
-                (OfEdit::FlushFails { node: told }, F::FailedFlush { node })
-                | (OfEdit::StoresLess { node: told }, F::Miscount { node, .. }) => *told == node,
-                (OfEdit::RolledBack { except }, F::GoBack { stays_behind, .. }) => *except == stays_behind,
+                (OfChange::FlushFails { node: told }, F::FailedFlush { node })
+                | (OfChange::StoresLess { node: told }, F::Miscount { node, .. }) => *told == node,
+                (OfChange::RolledBack { except }, F::GoBack { stays_behind, .. }) => *except == stays_behind,
                 _ => false,
             })
         };
         let statements = Vec::from_iter(sentences(&told).filter_map(|told| match &told.claim {
-            Claim::Edited(OfEdit::GoesOnSo { .. }) => None,
+            Claim::Edited(OfChange::GoesOnSo { .. }) => None,
             Claim::Edited(statement) => Some(statement),
             _ => None,
         }));

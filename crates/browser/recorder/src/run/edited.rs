@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use node::protocol::NodeEvent;
 use raft_core::{Event, Instant};
-use story::edited::{Guard, OfEdit};
+use story::edited::{Guard, OfChange};
 use story::journal::just_before;
 use trace::edits::{DifferenceSearch, FirstDifference};
 use trace::{RunEvent, RunEventKind};
@@ -19,7 +19,7 @@ const SEARCHED_BYTES_MAX: usize = 1024 * 1024;
 pub(super) struct EditedSteps {
     search: RefCell<Search>,
     /// The first use of each guard.
-    guards: Vec<(Instant, OfEdit)>,
+    guards: Vec<(Instant, OfChange)>,
 }
 
 #[derive(Default)]
@@ -40,9 +40,10 @@ impl EditedSteps {
             event: NodeEvent::Raft(Event::Ignored { from, reason }),
         } = event.what
             && let Some(guard) = Guard::of(reason)
-            && !(self.guards.iter()).any(|(_, known)| matches!(known, OfEdit::Guards { guard: it, .. } if *it == guard))
+            && !(self.guards.iter())
+                .any(|(_, known)| matches!(known, OfChange::Guards { guard: it, .. } if *it == guard))
         {
-            self.guards.push((event.at, OfEdit::Guards { node, from, guard }));
+            self.guards.push((event.at, OfChange::Guards { node, from, guard }));
         }
     }
 }
@@ -83,13 +84,13 @@ impl Run {
     }
 
     /// Returns the statements about its edits, each with its instant.
-    pub(crate) fn edit_statements(&self) -> Vec<(Instant, OfEdit)> {
+    pub(crate) fn edit_statements(&self) -> Vec<(Instant, OfChange)> {
         let mut all = Vec::new();
         if let Some(first) = self.first_difference()
             && let Some(edit) = self.edits().of(first.line)
         {
             all.extend(
-                OfEdit::of_difference(&first, edit)
+                OfChange::of_difference(&first, edit)
                     .into_iter()
                     .map(|statement| (first.at, statement)),
             );

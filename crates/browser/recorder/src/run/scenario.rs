@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use page_protocol::{RunId, Verdict};
 use raft_core::{Instant, NodeId};
 use sim::{Fault, FaultSpec, Move, Scenario};
-use story::edited::OfEdit;
+use story::edited::OfChange;
 use timeline::EventIndex;
 use trace::RunEventKind;
 use trace::tape::TAPE_BYTES_MAX;
@@ -101,18 +101,18 @@ impl Run {
     }
 
     /// Returns the statements about what a scenario without a rule does to disks.
-    pub(crate) fn damage_statements(&self) -> Vec<(Instant, OfEdit)> {
+    pub(crate) fn damage_statements(&self) -> Vec<(Instant, OfChange)> {
         let moves = self.scenario.iter().flat_map(|scenario| &scenario.moves);
         let statement = |&(at, next): &(Instant, Move)| match next {
-            Move::Tear(node) => Some((at, OfEdit::Torn { node })),
-            Move::FlipBit(node) => Some((at, OfEdit::Flipped { node })),
+            Move::Tear(node) => Some((at, OfChange::Torn { node })),
+            Move::FlipBit(node) => Some((at, OfChange::Flipped { node })),
             _ => None,
         };
         let of_fault = |(fault, ended): (&Fault, Instant)| match fault.what {
-            FaultSpec::FailedFlush { node } => Some((fault.at, OfEdit::FlushFails { node })),
-            FaultSpec::Miscount { node, .. } => Some((fault.at, OfEdit::StoresLess { node })),
-            FaultSpec::LateFlush { node } => Some((fault.at, OfEdit::FlushHangs { node })),
-            FaultSpec::GoBack { stays_behind, .. } => Some((ended, OfEdit::RolledBack { except: stays_behind })),
+            FaultSpec::FailedFlush { node } => Some((fault.at, OfChange::FlushFails { node })),
+            FaultSpec::Miscount { node, .. } => Some((fault.at, OfChange::StoresLess { node })),
+            FaultSpec::LateFlush { node } => Some((fault.at, OfChange::FlushHangs { node })),
+            FaultSpec::GoBack { stays_behind, .. } => Some((ended, OfChange::RolledBack { except: stays_behind })),
             _ => None,
         };
         let faults = self

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use trace::Guarantee;
 
 use crate::diagnosis::Shortage;
-use crate::edited::OfEdit;
+use crate::edited::OfChange;
 use crate::journal::Setting;
 
 /// Why a node refuses its vote.
@@ -370,7 +370,7 @@ pub enum Claim {
     /// The page no longer sends the unanswered requests about the members or the leader.
     Cancelled,
     /// A statement that only an edited run has.
-    Edited(OfEdit),
+    Edited(OfChange),
 }
 
 impl Claim {

@@ -11,7 +11,7 @@ use super::claim::{Claim, Objection};
 use super::scene::{Rank, Telling};
 use crate::cluster::{Cluster, Node};
 use crate::diagnosis::{has_unseen, reaches_majority, works};
-use crate::edited::OfEdit;
+use crate::edited::OfChange;
 use crate::flights::Flight;
 use crate::journal::ToldAct;
 use crate::members::goals;
@@ -207,7 +207,7 @@ impl Telling<'_> {
                 }
                 let newer = match reason {
                     FollowReason::NewerTerm { .. } if self.cluster.is_edited(Line::StepsDown) => {
-                        let claim = Claim::Edited(OfEdit::StopsLeading { node: id });
+                        let claim = Claim::Edited(OfChange::StopsLeading { node: id });
                         return self.draft(at, term, Rank::Detail, 1, claim);
                     }
                     FollowReason::NewerTerm { .. } if self.told(&hands_over) == 0 => Some(term),

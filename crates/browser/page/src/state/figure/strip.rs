@@ -2,7 +2,7 @@
 
 use raft_core::{LogIndex, NodeId, Term};
 use story::cluster::{Cluster, Node};
-use story::edited::OfEdit;
+use story::edited::OfChange;
 use story::requests::Still;
 use story::{Claim, headline};
 
@@ -182,7 +182,7 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     let rank = |position: &usize| match frames[*position].0 {
         Claim::Violated { .. }
         | Claim::Found(_)
-        | Claim::Edited(OfEdit::Decides { .. })
+        | Claim::Edited(OfChange::Decides { .. })
         | Claim::Lost { .. }
         | Claim::Overwrites { .. }
         | Claim::Drops { .. } => 0,

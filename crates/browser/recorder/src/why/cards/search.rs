@@ -8,7 +8,7 @@ use raft_core::{
     VoteRefusal,
 };
 use story::cards::RuleUse;
-use story::edited::OfEdit;
+use story::edited::OfChange;
 use story::{Claim, Detour, Objection, Shortage};
 
 use super::rules::{self, others, replication};
@@ -86,7 +86,7 @@ impl Search<'_> {
                 Some(others::majority(self.best_node()?.core(), all))
             }
             C::StepsDown { node, newer: Some(_) }
-            | C::Edited(OfEdit::StopsLeading { node })
+            | C::Edited(OfChange::StopsLeading { node })
             | C::Disturbed { old: node, .. } => self.rule(node, &|it| {
                 matches!(
                     it,
@@ -174,7 +174,7 @@ impl Search<'_> {
                 result: Ok(_),
                 ..
             } => self.rule(self.best_node()?.view().id, &|it| matches!(it, E::ReadConfirmed { .. })),
-            C::Edited(OfEdit::Asks { node, .. } | OfEdit::Sees { node, .. } | OfEdit::Decides { node, .. }) => {
+            C::Edited(OfChange::Asks { node, .. } | OfChange::Sees { node, .. } | OfChange::Decides { node, .. }) => {
                 let (first, node) = (self.recording.run_shown().first_difference()?, self.node(node)?);
                 Some(others::decision(
                     node.core(),
@@ -182,7 +182,7 @@ impl Search<'_> {
                     &first.arguments,
                 ))
             }
-            C::Edited(OfEdit::Guards { node, from, .. }) => match self.decision(
+            C::Edited(OfChange::Guards { node, from, .. }) => match self.decision(
                 node,
                 &|it| matches!(it, E::Ignored { from: sender, .. } if *sender == from),
             )? {
@@ -224,9 +224,9 @@ impl Search<'_> {
             | C::Abandoned { .. }
             | C::Unseen
             | C::Found(_)
-            | C::Edited(OfEdit::GoesOnSo { .. } | OfEdit::Leaderless { .. } | OfEdit::VotesSplit { .. })
-            | C::Edited(OfEdit::Torn { .. } | OfEdit::Flipped { .. } | OfEdit::RolledBack { .. })
-            | C::Edited(OfEdit::FlushFails { .. } | OfEdit::StoresLess { .. } | OfEdit::FlushHangs { .. })
+            | C::Edited(OfChange::GoesOnSo { .. } | OfChange::Leaderless { .. } | OfChange::VotesSplit { .. })
+            | C::Edited(OfChange::Torn { .. } | OfChange::Flipped { .. } | OfChange::RolledBack { .. })
+            | C::Edited(OfChange::FlushFails { .. } | OfChange::StoresLess { .. } | OfChange::FlushHangs { .. })
             | C::Violated { .. } => None,
         }
     }

@@ -3,7 +3,7 @@
 use ftqueue::{Answer, Operation, Write};
 use node::client::Failure;
 use raft_core::{Event, FollowReason, Instant, LeadershipEvent, LogIndex, NodeId};
-use story::edited::OfEdit;
+use story::edited::OfChange;
 use story::journal::just_before;
 use story::{Claim as Told, Detour, Sentence, Shortage};
 use trace::NonVoter;
@@ -265,7 +265,7 @@ impl Chain<'_> {
             | Told::Recovered => return None,
             // The card of the rule shows the two entries.
             Told::Differs { .. } | Told::GoesBack { .. } => return None,
-            Told::Edited(OfEdit::StopsLeading { node }) => {
+            Told::Edited(OfChange::StopsLeading { node }) => {
                 self.resignation(node, at);
                 Topic::Role(node)
             }

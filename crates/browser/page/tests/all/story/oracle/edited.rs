@@ -2,7 +2,7 @@
 
 use node::protocol::NodeEvent;
 use raft_core::{Configuration, Event, IgnoreReason, Line, NodeId, Role};
-use story::edited::{Guard, OfEdit};
+use story::edited::{Guard, OfChange};
 use test_kit::truth::{self, voter_sets};
 
 use super::Oracle;
@@ -13,10 +13,10 @@ impl Oracle<'_> {
         truth::needed_by(line, &self.diary.edits, voters, self.is_halved)
     }
 
-    pub(super) fn confirms_edited(&self, statement: &OfEdit) -> bool {
+    pub(super) fn confirms_edited(&self, statement: &OfChange) -> bool {
         match statement {
-            OfEdit::Asks { node, edit } => self.diary.edits.all().contains(edit) && self.is(*node, |_| true),
-            OfEdit::Sees { node, edit, arguments } => match (edit.line(), &arguments[..]) {
+            OfChange::Asks { node, edit } => self.diary.edits.all().contains(edit) && self.is(*node, |_| true),
+            OfChange::Sees { node, edit, arguments } => match (edit.line(), &arguments[..]) {
                 (Line::IsUpToDate, &[.., term, index]) => self.has(*node, |own| {
                     let last = own.log.last().map(|entry| entry.term.0);
                     own.status.role == Role::Leader
@@ -32,11 +32,11 @@ impl Oracle<'_> {
                 (_, &[.., term]) => self.ever(*node, |own| own.status.term.0 == term),
                 _ => false,
             },
-            OfEdit::Leaderless { term } => {
+            OfChange::Leaderless { term } => {
                 !self.any(|own| own.role == Role::Leader)
                     && self.truth.ids().any(|id| self.ever(id, |own| own.status.term == *term))
             }
-            OfEdit::VotesSplit { candidates, term } => {
+            OfChange::VotesSplit { candidates, term } => {
                 let stands = |id: &NodeId| {
                     self.is(*id, |own| {
                         (own.role, own.term, own.voted_for) == (Role::Candidate, *term, Some(*id))
@@ -44,17 +44,17 @@ impl Oracle<'_> {
                 };
                 self.truth.ids().filter(stands).count() == *candidates
             }
-            OfEdit::Torn { node } | OfEdit::Flipped { node } => self.window(*node).any(|state| state.is_none()),
+            OfChange::Torn { node } | OfChange::Flipped { node } => self.window(*node).any(|state| state.is_none()),
             // The nodes cannot tell these. `edited_runs` holds them against the faults of the scenario.
-            OfEdit::FlushFails { .. }
-            | OfEdit::StoresLess { .. }
-            | OfEdit::FlushHangs { .. }
-            | OfEdit::RolledBack { .. } => true,
+            OfChange::FlushFails { .. }
+            | OfChange::StoresLess { .. }
+            | OfChange::FlushHangs { .. }
+            | OfChange::RolledBack { .. } => true,
             // `edited_runs` holds its instant against the run of Raft.
-            OfEdit::Decides { edit, arguments, .. } => {
+            OfChange::Decides { edit, arguments, .. } => {
                 self.diary.edits.all().contains(edit) && edit.decide(arguments) != edit.line().decide(arguments)
             }
-            OfEdit::Guards { node, from, guard } => self.decides(*node, |event| match (event, guard) {
+            OfChange::Guards { node, from, guard } => self.decides(*node, |event| match (event, guard) {
                 (Event::Ignored { from: sender, .. }, _) if sender != from => false,
                 (Event::Ignored { reason, .. }, Guard::Committed) => {
                     matches!(reason, IgnoreReason::ContradictsCommitted { .. })
@@ -65,12 +65,12 @@ impl Oracle<'_> {
                 (Event::Ignored { reason, .. }, Guard::Malformed) => matches!(reason, IgnoreReason::Malformed { .. }),
                 _ => false,
             }),
-            OfEdit::StopsLeading { node } => {
+            OfChange::StopsLeading { node } => {
                 self.ever(*node, |own| own.status.role == Role::Leader)
                     && self.decides(*node, |event| matches!(event, Event::BecameFollower { .. }))
             }
             // The episode begins with one more election, or with none.
-            OfEdit::GoesOnSo { elections } => {
+            OfChange::GoesOnSo { elections } => {
                 let events = self.events_from(self.began).filter(|(at, ..)| *at <= self.at);
                 let won = events.filter(|(.., event)| matches!(event, NodeEvent::Raft(Event::BecameLeader { .. })));
                 (*elections..=elections + 1).contains(&won.count())
