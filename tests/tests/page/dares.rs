@@ -11,7 +11,7 @@ use crate::what_if::copied;
 /// The moves that win without the rule of the majority, each with what the page says once time waits again.
 pub(crate) const MOVES: [(&str, &str); 3] = [
     ("[data-do=cut]", "The network is cut."),
-    ("[data-do=push]", "each side has a leader"),
+    ("[data-do=dare-push]", "each side has a leader"),
     ("[data-do=repair]", "lacks it"),
 ];
 

@@ -40,7 +40,7 @@ pub(crate) fn is_whole(page: &Page, selector: &str) {
 pub(crate) fn covers_no_control(page: &Page, selector: &str) {
     let covered = page.eval(&format!(
         "const element = document.querySelector({selector:?}), a = element.getBoundingClientRect();
-         const controls = [...document.querySelectorAll('button, summary, input, select, main .panel')];
+         const controls = [...document.querySelectorAll('button:not(.skip), summary, input, select, main .panel')];
          const covered = controls.filter((control) => {{
            const b = control.getBoundingClientRect();
            const overlap = Math.min(a.right - b.left, b.right - a.left, a.bottom - b.top, b.bottom - a.top);

@@ -184,7 +184,8 @@ fn flaws_of_each_sentence(page: &Page, what: &str) -> Vec<String> {
 #[test]
 fn in_a_tie_a_dare_and_a_verdict() {
     let mut found = Vec::new();
-    drive("?nodes=1", |page| {
+    drive("?view=simple&nodes=1", |page| {
+        set_pace(page, "off");
         for (width, height) in [(1440, 900), (1366, 650), (390, 844)] {
             page.resize(width, height);
             open_lesson(page, "view=simple&learn=split-vote");
@@ -193,9 +194,8 @@ fn in_a_tie_a_dare_and_a_verdict() {
             }
             found.extend(flaws_of_each_sentence(page, &format!("a tie, {width} px")));
 
-            page.eval("localStorage.clear()");
+            page.eval("localStorage.removeItem('ftqueue-lesson-half-is-enough')");
             open_lesson(page, "view=simple&learn=half-is-enough");
-            set_pace(page, "off");
             for (selector, words) in crate::dares::MOVES {
                 page.click(selector);
                 crate::dares::waits_with(page, words);

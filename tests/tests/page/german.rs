@@ -81,7 +81,7 @@ fn the_simple_layout_in_german_meets_no_english_text() {
                 crate::dares::waits_with(page, "Du bist am Zug.");
                 page.click("[data-do=dare-show]");
                 crate::dares::waits_with(page, "fehlt aber in der Warteschlange");
-                shows(page, ".lesson", "Dieselben Züge mit der Regel");
+                shows(page, ".guide", "Dieselben Züge mit der Regel");
                 page.click(".lesson .close");
             }
             wait_until(20.0, "the next suggestion", || {

@@ -30,8 +30,13 @@ pub(crate) fn a_picture_is_shown_before_it_is_copied(page: &Page) {
 
 #[test]
 fn the_picture_of_figure_8_gets_its_later_stages_with_one_click() {
-    drive("?view=simple&learn=figure-8", |page| {
-        says(page, ".lesson", "Stages (a) to (c)");
+    drive("?nodes=1", |page| {
+        crate::geometry::open_lesson(page, "view=simple&learn=figure-8");
+        says(page, ".lesson", "Stage (a)");
+        for _ in 0..2 {
+            crate::geometry::next(page);
+        }
+        says(page, ".lesson", "Stage (c)");
         page.click("#files summary");
         page.click("[data-do=picture]");
         let chosen = || page.eval("return document.querySelectorAll('.picture-choices :checked').length");

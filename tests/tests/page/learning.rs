@@ -311,6 +311,8 @@ fn a_snapshot_is_two_clicks_away_and_a_phone_shows_its_logs_with_the_text() {
         says(page, "[data-do=lesson-next]", "Show the text");
         page.click("[data-do=lesson-next]");
         page.find(".sentence[data-prompt]");
+        crate::fitting::is_whole(page, ".node, .side .log-rows b");
+        page.eval("document.querySelector('.side > .log-table').scrollIntoView()");
         crate::fitting::is_whole(page, ".lesson .caption, .side .log-rows b");
     });
 }

@@ -51,7 +51,7 @@ pub(crate) fn a_number_is_typed_digit_by_digit_while_time_runs(page: &Page) {
         type_slowly(page, name);
     }
     page.click_text("button", "Settings");
-    let names = page.names("dialog[open] > label > input[type=number]");
+    let names = page.names(".settings-groups > div input[type=number]");
     assert_eq!(names.len(), 7, "{names:?}");
     for name in &names {
         type_slowly(page, name);

@@ -113,7 +113,8 @@ fn the_card_of_a_node_splits_the_vote() {
         |page| {
             first_screen(page);
             set_pace(page, "off");
-            page.choose(1, "Split the vote");
+            page.right_click("[data-node='1']");
+            page.press_on_card("Split the vote");
             says(page, ".story-log", "had no winner");
         },
     );

@@ -132,8 +132,8 @@ fn an_election_is_stepped_through_in_the_code_and_a_sentence_leads_into_its_mess
         };
         page.click("[data-do=push]");
         says(page, ".story-log", "42 joins the queue");
-        page.eval(&format!("{}.click()", sentence("has confirmed it")));
-        says(page, ".count.decided", "confirmed");
+        page.eval(&format!("{}.click()", sentence("has stored it")));
+        says(page, ".count.decided", "stored");
         page.click_text(".episode.current .message-button", "AppendEntries");
         says(page, "#inside .card-fields [data-meant]", "prevLogIndex");
         says(page, "#inside .card-checks", "previous entry");

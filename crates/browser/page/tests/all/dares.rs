@@ -189,7 +189,7 @@ fn other_solutions_count() {
                 "fire 5",
                 "fire 5",
             ],
-            lost,
+            "17 was confirmed, but the queue of the leader",
         ),
     ];
     for (rule, moves, harm) in cases {

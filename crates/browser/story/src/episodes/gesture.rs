@@ -128,7 +128,7 @@ impl Gesture {
             ToldAct::SetPaused(_, false) => (format!("{nodes} resumed"), format!("You resumed {nodes}")),
             ToldAct::FireTimer(_) => (format!("timer of {nodes}"), format!("You fired the timer of {nodes}")),
             ToldAct::Set(Setting::Network { .. }) => own("other network", "You changed the network"),
-            ToldAct::Set(Setting::Link { .. }) => own("other link", "You changed a link"),
+            ToldAct::Set(Setting::Link { .. }) => own("link changed", "You changed a link"),
             ToldAct::Set(Setting::Timers { .. }) => own("other timers", "You changed the timers"),
             ToldAct::Set(Setting::Rules { .. }) => own("other rules", "You changed the rules"),
             ToldAct::Set(Setting::Extensions) => own("other extensions", "You changed the extensions"),

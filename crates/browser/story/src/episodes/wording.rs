@@ -224,7 +224,7 @@ fn text(claim: &Claim) -> String {
             format!("It is committed with only {copies} of {all} nodes, because a rule is off.")
         }
         C::Committed { copies, all, .. } => {
-            format!("A majority, {copies} of {all}, has confirmed it. It is committed.")
+            format!("A majority, {copies} of {all}, has stored it. It is committed.")
         }
         C::Commits {
             leader,

@@ -209,7 +209,7 @@ impl Count {
                 "stores its vote".to_owned()
             }
             Counted::Votes => format!("votes: {count}"),
-            Counted::Confirmations(_) if self.is_confirmed => format!("confirmed: {count}"),
+            Counted::Confirmations(_) if self.is_confirmed => format!("stored: {count}"),
             Counted::Confirmations(_) => format!("counted: {count}"),
         };
         let is_old = matches!(self.what, Counted::Confirmations(index) if node.entry(index).is_some_and(|entry| entry.term < self.term));

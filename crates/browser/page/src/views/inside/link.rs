@@ -67,11 +67,16 @@ fn direction(from: NodeId, to: NodeId) -> AnyView {
         let (there, back) = (is_cut(&model()), model().shown().is_cut(to, from));
         change(from, to, !there, back);
     });
+    let state = move |model: &Model| match (is_cut(model), known().1 > 0.0) {
+        (true, _) => "Cut: no message arrives.",
+        (false, true) => "Some messages get lost.",
+        (false, false) => "Messages arrive.",
+    };
     let name = move || format!("From {from} to {to}");
     view! {
         <div class=either("direction", "direction is-cut") role="group" aria-label=name() data-from=from.0.to_string()>
             <h4>{name()}</h4>
-            <p>{either("Messages arrive.", "Cut: no message arrives.")}</p>
+            <p>{text(move |model| state(model).to_owned())}</p>
             <button data-do="cut-direction" disabled=flag(is_forbidden) on:click=toggle>{either("Cut this direction", "Repair this direction")}</button>
             <fieldset disabled=flag(|model| !model.can_tune_links()) hidden=flag(move |_| current(values).is_none())>
                 {field::number(DELAY, Box::new(move || known().0), Box::new(move |delay| tune((delay, untrack(known).1))))}

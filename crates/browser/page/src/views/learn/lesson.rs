@@ -94,7 +94,6 @@ fn Foot() -> impl IntoView {
             .any(|score| score.can_undo)
     };
     let is_last = |view: &LessonView| view.bookmark.step + 1 == view.about.steps && !is_asking(view);
-    let is_done = |view: &LessonView| view.bookmark.done.iter().any(|(step, _)| *step == view.bookmark.step);
     let emphasis = |is_next: bool| if is_next { "on" } else { "" }.to_owned();
     let next_name = move |view: &LessonView| match (is_last(view), is_done(view)) {
         _ if model().tells_step() => "Show the text",
@@ -103,7 +102,7 @@ fn Foot() -> impl IntoView {
         (false, false) => "Skip",
         (true, _) if view.name == PREVIEW => "End preview",
         (true, _) if name_after(&view.name).is_some() => "Next card",
-        (true, _) => "Gallery",
+        (true, _) => "Back to Learn",
     };
     let next = act(move || {
         if model().tells_step() {
@@ -127,11 +126,16 @@ fn Foot() -> impl IntoView {
                 disabled=lesson_flag(|view| view.task.is_some() && !view.is_elsewhere) on:click=act(|| turn(0))>
                 {lesson_text(|view| if view.is_elsewhere { "Return to step" } else { "Replay" }.to_owned())}
             </button>
-            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view) && !awaits_goal(view)) + if is_last(view) { " leaves" } else { "" }) on:click=next>
+            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view) && !awaits_goal(view) && !view.is_elsewhere) + if is_last(view) { " leaves" } else { "" }) on:click=next>
                 {text(move |_| with_lesson(next_name).to_owned())}
             </button>
         </div>
     }
+}
+
+/// Reports whether the learner has seen, answered or solved the shown step.
+fn is_done(view: &LessonView) -> bool {
+    view.bookmark.done.iter().any(|(step, _)| *step == view.bookmark.step)
 }
 
 /// Returns what a learner must know about the page right now, if anything.
@@ -140,6 +144,9 @@ fn note(view: &LessonView) -> String {
         _ if view.is_elsewhere => "The page shows another run or instant than this step.".to_owned(),
         _ if view.has_changed => "This lesson has changed since your last visit, so it starts again.".to_owned(),
         Some(Some(score)) => score.refusal.clone().unwrap_or_default(),
+        Some(None) if is_done(view) && view.task.iter().all(|task| task.reached == 0) => {
+            "You have solved this task before.".to_owned()
+        }
         Some(None) => unfit_cluster(view).to_owned(),
         _ => String::new(),
     }

@@ -1,7 +1,8 @@
 //! Lets a person click a message or a link on the ring, which opens its card. A click on a message also stops time.
 
 use raft_core::NodeId;
-use web_sys::MouseEvent;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, MouseEvent};
 
 use super::geometry::{DRAWN_MAX, centre_of};
 use super::{lasso, messages};
@@ -14,6 +15,8 @@ use crate::views::{asking, ring};
 /// How close to a message or a link a click must be, in pixels: with a mouse, and with a finger.
 const REACH_PX: f64 = 11.0;
 const FINGER_PX: f64 = 24.0;
+/// The radius of the visible part of a node's ⋯, in pixels.
+const DOTS_PX: f64 = 7.0;
 
 /// Handles clicks before links and nodes do, because these lie over the messages.
 pub(crate) fn start() {
@@ -32,7 +35,7 @@ pub(crate) fn start() {
 /// Selects the message or the link that was clicked. Returns whether there was one.
 fn grab(event: &MouseEvent) -> bool {
     // A click that a key has caused has no place.
-    if event.detail() == 0 || ring::is_within(event, ".node, .node-more, .you") {
+    if event.detail() == 0 || ring::is_within(event, ".node, .you") {
         return false;
     }
     let Some(stage) = browser::find(".ring-stage") else {
@@ -45,7 +48,16 @@ fn grab(event: &MouseEvent) -> bool {
         (x - around.left()) / around.width(),
         (y - around.top()) / around.width(),
     );
-    let reach = reach / around.width();
+    // The ⋯ of a node is larger than it looks. It takes a click only if nothing else is nearer.
+    let button = (event.target()).and_then(|target| target.dyn_into::<Element>().ok()?.closest(".node-more").ok()?);
+    let away = button.map_or(reach, |button| {
+        let area = button.get_bounding_client_rect();
+        js_sys::Math::hypot(
+            area.left() + area.width() / 2.0 - x,
+            area.top() + area.height() / 2.0 - y,
+        ) - DOTS_PX
+    });
+    let reach = reach.min(away) / around.width();
     grab_message(point, reach) || {
         let link = link_at(point, reach);
         link.inspect(|(one, other)| asking::open_card(Selection::Link(*one, *other)))

@@ -34,8 +34,13 @@ pub(crate) fn ExtensionSettings() -> impl IntoView {
             "Raft is correct without them. A change applies to all nodes at once."
         }
     };
+    let show = widgets::on(|_: web_sys::Event| {
+        if let Some(unfolded) = browser::find("#settings-extensions[open]") {
+            unfolded.scroll_into_view();
+        }
+    });
     view! {
-        <details id="settings-extensions"><summary>"Extensions"</summary>
+        <details id="settings-extensions" on:toggle=show><summary>"Extensions"</summary>
         <p class="hint"><span>"Most come from the dissertation of Diego Ongaro, an author of the Raft paper."</span>" "<span>{text(move |model| scope(model).to_owned())}</span></p>
         <fieldset class="extensions" aria-label="Extensions" disabled=flag(are_fixed)>
             {Feature::ALL.iter().copied().map(switch).collect_view()}

@@ -60,17 +60,21 @@ pub(super) fn slow_start(model: &Model) -> Option<Claim> {
     })
 }
 
+/// Names the rule that a dare lacks, until its first move.
+fn missing_rule(screen: &Screen) -> Option<String> {
+    screen.dare().filter(|dare| dare.stands_at == dare.began)?;
+    let off = screen.page()?.panel().ablation.rules.ablated();
+    Some(format!("Without the rule “{}”", trace::rules::title(*off.first()?)))
+}
+
 fn said(screen: &Screen) -> Said {
     let (cluster, network) = (screen.cluster, bad_network(&screen.viewpoint()));
     let headline = headline(cluster);
-    let harm = screen.harm();
+    let (harm, dared) = (screen.harm(), missing_rule(screen));
     let (state, detail) = match (screen.page().is_some_and(is_first_screen), cluster.are_processes()) {
         _ if harm.is_some() => (harm.map(Harm::headline).unwrap_or_default().to_owned(), String::new()),
         // A phone has the text of a dare below the logs.
-        _ if screen.dare().is_some_and(|dare| dare.stands_at == dare.began) => (
-            screen.lesson(|view| view.title.clone()).unwrap_or_default(),
-            String::new(),
-        ),
+        _ if dared.is_some() => (dared.unwrap_or_default(), String::new()),
         (true, true) => ("A Raft cluster of real servers".to_owned(), String::new()),
         (true, false) => ("A real Raft cluster in this tab".to_owned(), String::new()),
         (false, _) => (headline.to_string(), headline.detail()),

@@ -59,7 +59,7 @@ pub(crate) fn Player() -> impl IntoView {
         }
     });
     view! {
-        <div class="pace" role="group" aria-label="Slow motion">
+        <div class="pace" data-past=flag(|model| offers_present(model) || replays_live_run(model)) role="group" aria-label="Slow motion">
             <button class="turn" data-do="previous-sentence" aria-label="Previous sentence" title="Previous sentence" hidden=flag(is_early)
                 aria-disabled=inactive(|model| model.previous_sentence().is_none()) on:click=back>"‹"</button>
             <button data-do="slow-pause" class=text(move |model| if is_paused(model) { "next" } else { "" }.to_owned()) on:click=pause>
@@ -69,7 +69,9 @@ pub(crate) fn Player() -> impl IntoView {
                 aria-disabled=inactive(|model| model.slowed().is_none() && (!model.shows_past() || model.shows_other_end())) on:click=act(|| send(PlayerCommand::Next))>"›"</button>
             <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>{choices.collect_view()}</select>
             <WhyButton />
-            <button data-do="slow-skip" data-next=PAUSE hidden=flag(|model| model.slowed().is_none()) on:click=act(|| send(PlayerCommand::Skip))>"Skip"</button>
+            <button data-do="slow-skip" data-next=PAUSE hidden=flag(|model| model.slowed().is_none()) on:click=act(|| send(PlayerCommand::Skip))>
+                {text(|model| if replays_live_run(model) { "Back to live" } else { "Skip" }.to_owned())}
+            </button>
             <span class="pace-state">{text(state)}</span>
             <button data-do="back-to-now" data-next=PAUSE hidden=flag(|model| !offers_present(model))
                 on:click=act(|| send(PlayerCommand::ShowPresent))>"Back to live"</button>
@@ -79,6 +81,10 @@ pub(crate) fn Player() -> impl IntoView {
 
 fn is_branch(model: &Model) -> bool {
     model.shown_run() != LIVE
+}
+
+fn replays_live_run(model: &Model) -> bool {
+    !is_branch(model) && model.shows_past() && model.slowed().is_some()
 }
 
 /// Reports whether the player has a button that shows the present. A lesson has its own way back from another run.

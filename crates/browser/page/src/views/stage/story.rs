@@ -142,8 +142,9 @@ fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
         // In the present, a sentence appears when the one before it has been read.
         let is_unread =
             flag(move |model| !model.is_looking_back() && model.shown_place().is_some_and(|shown| shown < place));
-        // A click on the sentence also shows its cost.
+        // The last action shows its cost. For an earlier one, that takes a click on the sentence.
         let is_asked = RwSignal::new(false);
+        let is_last = move |model: &Model| model.has_person_acted() && is_current(model, place.episode);
         let show = act(move || {
             is_asked.set(true);
             send(PlayerCommand::GoTo(place, at));
@@ -160,7 +161,7 @@ fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
                     <span data-differs=differs>{words}</span>
                 </button>
                 <div class="sent" hidden=is_unnamed>{move || current(message).map(asking::message_button)}</div>
-                {move || cost.filter(|_| is_asked.get()).map(|cost| view! { <small>{cost.to_string()}</small> })}
+                {cost.map(|cost| view! { <small hidden=flag(move |model| !is_asked.get() && !is_last(model))>{cost.to_string()}</small> })}
             </li>
         }
     })

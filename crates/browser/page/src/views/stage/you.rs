@@ -190,7 +190,7 @@ fn ticket_views(tickets: &[(Ticket, bool)]) -> Vec<Item> {
 fn receipt_view((number, is_broken): (i64, bool)) -> Item {
     let class = if is_broken { "receipt broken" } else { "receipt" };
     item(format!("{number} {class}"), move || {
-        view! { <li class=class>{format!("push {number}: ok")}</li> }
+        view! { <li class=class><span>"push "</span>{format!("{number}: ok")}</li> }
     })
 }
 

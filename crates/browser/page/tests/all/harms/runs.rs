@@ -239,8 +239,10 @@ fn pops_prove_each_win_and_are_no_moves() {
         );
         let told = text(&story(&mut tab));
         let proof = dare(&tab).harm.unwrap();
+        // The last dare begins with its item.
+        let pushed = if name == "overwrite-a-majority" { 17 } else { 7 };
         assert!(
-            matches!(proof, Harm::Skipped { item: 7, .. } | Harm::Twice { item: 7, .. }),
+            matches!(proof, Harm::Skipped { item, .. } | Harm::Twice { item, .. } if item == pushed),
             "{name}: {proof}"
         );
         assert!(

@@ -282,7 +282,7 @@ fn the_sentences_about_a_majority_fit_each_size_of_the_cluster() {
         let story = goldenscript::generate(&mut Script::default(), &script).unwrap();
         let majority = format!("{} of {nodes}", nodes / 2 + 1);
         assert!(
-            story.contains(&format!("A majority, {majority}, has confirmed it.")),
+            story.contains(&format!("A majority, {majority}, has stored it.")),
             "{story}"
         );
         let has_successor = story.contains(&format!("gets {majority} votes and becomes leader"));

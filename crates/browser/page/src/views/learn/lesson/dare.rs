@@ -106,6 +106,8 @@ pub(crate) fn guide(cut_button: fn() -> AnyView) -> impl IntoView {
                 <div class="next-step dare-moves" hidden=lesson_flag(move |view| !plays(view))>
                     <p hidden=flag(move |_| !current(nodes).is_empty())>"Your move:"</p>
                     {timer_choice(nodes)}
+                    <button data-do="dare-start" data-next=".guide" hidden=flag(|model| model.shown().nodes().any(|node| node.runs()))
+                        on:click=act(|| send(Command::StartAll))>"Start all"</button>
                     {cut_button()}
                     <button data-do="dare-push" data-next=COMPARE on:click=act(|| send(Command::Push))>{Source::Page.text(queue_box::push_label)}</button>
                     <button data-do="dare-pop" data-next=COMPARE on:click=act(|| send(Command::Pop))>"Pop"</button>
