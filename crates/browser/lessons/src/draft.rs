@@ -111,7 +111,7 @@ pub fn phrases_for_nodes(moment: &Moment) -> Vec<(String, String)> {
 }
 
 /// Returns the lesson file of a draft. No text of the teacher becomes a line of the script, and the run fills in only
-/// `{the term}` and the [`ROLES`].
+/// `{the term}` and roles such as `{the leader}`.
 pub fn file_of(draft: &Draft) -> String {
     let title = Some(one_line(&draft.title)).filter(|title| !title.is_empty());
     let mut file = line("title", title.as_deref().unwrap_or("Raft")) + &line("run", &draft.run);
