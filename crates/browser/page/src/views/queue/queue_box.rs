@@ -16,6 +16,9 @@ use crate::state::why;
 use crate::views::common::screen::{Screen, Source};
 use crate::views::common::widgets::{self, Item, act, flag, item, list};
 
+/// An item that has left the queue, with a number that tells equal items apart.
+type Departure = (i64, u32);
+
 /// The number of items that are shown.
 const PLACES: usize = 5;
 
@@ -85,8 +88,8 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             all.map(|queue| choice(queue.qid)).collect()
         })
     }));
-    // The shown queue, and the last item that has left it, with a number that tells equal items apart.
-    let departures = Memo::new(move |before: Option<&(Option<QueueSummary>, Option<(i64, u32)>)>| {
+    // The shown queue, and the last item that has left it.
+    let departures = Memo::new(move |before: Option<&(Option<QueueSummary>, Option<Departure>)>| {
         let (earlier, last) = before.cloned().unwrap_or_default();
         let now = source.read(|screen| screen.queue().cloned());
         let left = earlier
