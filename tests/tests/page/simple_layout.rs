@@ -319,10 +319,15 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         says(page, ".sentence", "What do you predict?");
         walk.check("4 of 8");
         assert!(is_seen(".log-rows"));
+        // This step hides the timeline, but a person can unfold it.
+        let timeline_has_push =
+            || page.eval("return document.querySelector('.episode-titles').textContent.includes('17')") == true;
+        assert!(!timeline_has_push(), "the timeline answers the question");
         says_in_passing(page, ".sentence", "stores 17", || walk.press("Show answer"));
         walk.stands();
         page.find(".seat.lit .node.leader");
         page.find(".log-row.leads .entries .lit");
+        wait_until(30.0, "the push on the timeline", timeline_has_push);
         walk.check("4 of 8");
         page.click("[data-do=previous-sentence]");
         says(page, "[data-do=slow-pause]", "Go on");
