@@ -32,7 +32,7 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
             edits.of(Line::KeepsLog).is_some(),
         ),
         ChangeOfRaft::Without(rule) => (
-            format!("Without the rule “{}”", trace::rules::title(*rule)),
+            trace::rules::heading_without(*rule),
             vec![format!("do: switch off the rule {}", rule.name())],
             matches!(rule.source(), Source::Compaction | Source::SnapshotSessions),
         ),

@@ -5,6 +5,11 @@ use raft_core::{Feature, Features, Rule, Rules};
 /// The subject of the fault that lasts while a person has rules switched off.
 pub const FAULT: &str = "rules";
 
+/// Returns the heading of a run that lacks a rule.
+pub fn heading_without(rule: Rule) -> String {
+    format!("Without the rule “{}”", title(rule))
+}
+
 /// Returns what a rule tells a node to do, in a few words.
 pub fn title(rule: Rule) -> &'static str {
     match rule {

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use ftqueue::{LABEL_MAX, Label, Operation, QueueId, Write};
 use node::protocol::QueueSummary;
-use raft_core::{Duration, Instant};
+use raft_core::{Duration, Entry, Instant, Payload};
 use story::diagnosis::queue_source;
 use story::{Headline, headline};
 
@@ -63,7 +63,17 @@ impl Model {
 
     /// Returns the item that *Push* offers for a queue.
     pub fn offered_item(&self, queue: Option<&QueueSummary>) -> i64 {
-        queue_items::offer(self.console.passed_items, queue).0
+        self.offer(queue).0
+    }
+
+    /// In a dare, an item that comes twice is a harm. So the items of all logs are in use there, also if the queue lacks them.
+    fn offer(&self, queue: Option<&QueueSummary>) -> (i64, usize) {
+        let pushes = |entry: &Entry<ftqueue::Command>, wanted: i64| matches!(entry.payload, Payload::Command(ftqueue::Command::Write { write: Write::Push { item, .. }, .. }) if item == wanted);
+        let is_logged = |item| (self.shown().nodes().flat_map(|node| &node.log)).any(|entry| pushes(entry, item));
+        let is_queued = |item| queue.is_some_and(|queue| queue.items.contains(&item));
+        queue_items::offer(self.console.passed_items, &|item| {
+            is_queued(item) || (self.shows_dare() && is_logged(item))
+        })
     }
 
     /// Reports whether a button has chosen this label.
@@ -79,7 +89,7 @@ impl Model {
 
     /// Pushes the next item.
     pub(super) fn push(&mut self) {
-        let (item, passed) = queue_items::offer(self.console.passed_items, self.shown_queue());
+        let (item, passed) = self.offer(self.shown_queue());
         self.console.passed_items = passed;
         self.use_shown_queue(ShortCommand::Push(item));
     }

@@ -77,6 +77,13 @@ impl Glossary {
         self.words.iter().find(|word| word.key == key)
     }
 
+    /// Returns the first word that has exactly this name, in any case.
+    pub fn named(&self, name: &str) -> Option<&Word> {
+        let name = name.trim().to_lowercase();
+        let has_name = |word: &&Word| word.names().any(|own| own.to_lowercase() == name);
+        self.words.iter().find(has_name)
+    }
+
     /// Returns the words that are named like `query`, and then those whose explanation contains it. A name of the
     /// timeline also finds all its marks.
     pub fn search(&self, query: &str) -> Vec<&Word> {

@@ -97,6 +97,16 @@ fn the_first_occurrence_of_each_whole_word_is_marked() {
 }
 
 #[test]
+fn a_name_of_the_paper_is_explained_by_a_word_of_its_own() {
+    for language in ["en", "de"] {
+        let glossary = shipped(language);
+        let word = glossary.named(" PrevLogIndex ").unwrap();
+        assert!(word.meaning.contains("prevLogIndex"), "{}", word.meaning);
+        assert!(glossary.named("prev").is_none() && glossary.named("").is_none());
+    }
+}
+
+#[test]
 fn a_search_lists_names_before_mentions() {
     let glossary = shipped("en");
     assert_eq!(glossary.search(" ENTRY ")[0].key, "entry");

@@ -97,17 +97,14 @@ impl LearningPath {
         glossary: &Glossary,
         translate: &dyn Fn(&str) -> String,
     ) -> String {
-        let mut parts = vec![
+        let parts = [
             about.title.clone(),
             about.summary.clone(),
             about.paper.clone(),
             translate(&about.paper),
-            translate(kind_name(about)),
+            translate(kind_name(name, about)),
             self.topics(name, glossary),
         ];
-        if DARES.iter().any(|(_, dare)| *dare == name) {
-            parts.push(translate("dare"));
-        }
         parts.join(" ")
     }
 
@@ -138,8 +135,9 @@ impl Outline {
 }
 
 /// Returns what kind of card this is.
-pub fn kind_name(about: &About) -> &'static str {
+pub fn kind_name(name: &str, about: &About) -> &'static str {
     match about.kind {
+        _ if DARES.iter().any(|(_, dare)| *dare == name) => "dare",
         LessonKind::Lesson => "lesson",
         LessonKind::Situation if about.source.is_empty() => "situation",
         LessonKind::Situation => "real bug",

@@ -19,12 +19,12 @@ pub enum Shown {
 /// The items that *Push* offers, one after the other. With two digits, none looks like a node or a term.
 const OFFERED: [i64; 12] = [42, 17, 19, 58, 23, 88, 31, 61, 14, 36, 95, 70];
 
-/// Returns the item that *Push* offers when it has passed so many, and how many it has passed after that push. It skips the items of the
-/// shown queue, as after a reload or in a link, unless that has all of them.
-pub fn offer(passed: usize, queue: Option<&QueueSummary>) -> (i64, usize) {
+/// Returns the item that *Push* offers when it has passed so many, and how many it has passed after that push. It skips the items that are
+/// in use, as after a reload or in a link, unless all are.
+pub fn offer(passed: usize, is_used: &dyn Fn(i64) -> bool) -> (i64, usize) {
     let item = |position: usize| OFFERED[position % OFFERED.len()];
-    let is_new = |position: &usize| queue.is_none_or(|queue| !queue.items.contains(&item(*position)));
-    let position = (passed..passed + OFFERED.len()).find(is_new).unwrap_or(passed);
+    let position = (passed..passed + OFFERED.len()).find(|position| !is_used(item(*position)));
+    let position = position.unwrap_or(passed);
     (item(position), position + 1)
 }
 

@@ -225,7 +225,7 @@ fn code(change: ChangeOfRaft) -> AnyView {
             view! { <code class="change-code" lang="en">{lines}</code> }.into_any()
         }
         ChangeOfRaft::Without(rule) => {
-            view! { <p class="change-code">{format!("Without the rule “{}”", title(rule))}</p> }.into_any()
+            view! { <p class="change-code">{trace::rules::heading_without(rule)}</p> }.into_any()
         }
     }
 }

@@ -64,7 +64,7 @@ pub(super) fn slow_start(model: &Model) -> Option<Claim> {
 fn missing_rule(screen: &Screen) -> Option<String> {
     screen.dare().filter(|dare| dare.stands_at == dare.began)?;
     let off = screen.page()?.panel().ablation.rules.ablated();
-    Some(format!("Without the rule “{}”", trace::rules::title(*off.first()?)))
+    Some(trace::rules::heading_without(*off.first()?))
 }
 
 fn said(screen: &Screen) -> Said {

@@ -62,6 +62,17 @@ impl Subject {
         }
     }
 
+    /// Returns the sentences of the last step. After a dare, the reason follows the difference: a reader may have skipped it.
+    fn ending(&self) -> Vec<String> {
+        let reason = self
+            .dared_rule()
+            .and(self.pair.stop)
+            .and_then(|_| self.change.sentence());
+        let mut lines = self.pair.ending.differences();
+        lines.extend(reason.or_else(|| self.pair.ending.common()));
+        lines
+    }
+
     /// Returns the rule, if it compares the moves of a dare.
     fn dared_rule(&self) -> Option<Rule> {
         match self.change {
@@ -242,7 +253,7 @@ impl Sides {
             self.look(|it| match (side, it.restores_rule()) {
                 (0, false) => "What happened".to_owned(),
                 (0, true) => match it.dared_rule() {
-                    Some(rule) => format!("Without the rule “{}”", trace::rules::title(rule)),
+                    Some(rule) => trace::rules::heading_without(rule),
                     None => "With the change".to_owned(),
                 },
                 _ => it.question.clone(),
@@ -313,9 +324,7 @@ pub(crate) fn SideBySide() -> impl IntoView {
     frames::on_frame(move || sides.draw());
     follow_links();
     let ending = list(Box::new(move || {
-        let lines =
-            sides.look(|it| Vec::from_iter(it.pair.ending.differences().into_iter().chain(it.pair.ending.common())));
-        let shown = lines.into_iter().filter(|_| sides.is_at_end());
+        let shown = sides.look(Subject::ending).into_iter().filter(|_| sides.is_at_end());
         shown
             .map(|line| item(line.clone(), move || view! { <span>{line}</span>" " }))
             .collect()

@@ -10,6 +10,7 @@ use crate::shell::host::send;
 use crate::shell::learn::learning::{self, learning};
 use crate::shell::learn::learning_path;
 use crate::views::common::widgets::{self, Flag, Text, act, current};
+use crate::views::glossary::glossary;
 
 /// The situations that people look for by name.
 const SIGHTS: [(&str, &str); 4] = [
@@ -108,6 +109,7 @@ fn sight((name, label): (&'static str, &'static str)) -> AnyView {
 fn status(shown: Shown) -> String {
     match current(shown.found) {
         _ if shown.is_empty() => "The lessons are being fetched…".to_owned(),
+        Some(found) if found.all.is_empty() && glossary().named(&shown.query.get()).is_some() => String::new(),
         Some(found) if found.all.is_empty() => "Nothing has these words.".to_owned(),
         Some(found) if found.is_exact => format!("Found: {}", found.all.len()),
         Some(found) => format!("Found with some of these words: {}", found.all.len()),

@@ -7,10 +7,12 @@ use super::doors::opens;
 use super::places::{Place, Shown};
 use crate::model::searches::Row;
 use crate::shell::learn::learning::{self, Card};
+use crate::state::glossary::Word;
 use crate::state::learn::doors::Reached;
 use crate::state::learn::learning_path::kind_name;
 use crate::state::learn::progress;
 use crate::views::common::widgets::{Flag, Item, act, current, item, list};
+use crate::views::glossary::glossary;
 use crate::views::rules;
 
 /// Returns those of these cards that the search finds, or all without a search.
@@ -21,7 +23,7 @@ fn among(shown: Shown, mut names: Vec<String>) -> Vec<String> {
     names
 }
 
-/// Shows the tools that a search has found, the path, the questions about edits, the cards that the path does not name, and found rules.
+/// Shows the words and the tools that a search has found, the path, the questions about edits, the cards that the path does not name, and found rules.
 pub(super) fn all_cards(shown: Shown) -> AnyView {
     let stations = list(Box::new(move || {
         let stations = current(shown.outline).stations.into_iter().enumerate();
@@ -32,6 +34,7 @@ pub(super) fn all_cards(shown: Shown) -> AnyView {
         stations.collect()
     }));
     view! {
+        {part("words", "Glossary", shown, meanings)}
         {part("tools", "Tools", shown, |shown| found(shown, true))}
         <ol class="stations" data-part="lessons" tabindex="-1" class:searching=move || current(shown.found).is_some()>{stations}</ol>
         {part("questions", "Change a line of Raft: unsafe, stuck or harmless?", shown, |shown| cards(among(shown, current(shown.outline).questions)))}
@@ -48,6 +51,17 @@ fn part(name: &'static str, heading: &'static str, shown: Shown, items: fn(Shown
         <div class="gallery-part" data-part=name tabindex="-1" hidden=is_empty><h3>{heading}</h3><ul class="cards">{items}</ul></div>
     }
     .into_any()
+}
+
+/// Returns the explanation of the word that a person has searched for.
+fn meanings(shown: Shown) -> Vec<Item> {
+    let meaning = |word: &Word| {
+        let (title, meaning) = (word.title.clone(), word.meaning.clone());
+        item(word.key.clone(), move || {
+            view! { <li class="card meaning" data-own-text=""><span class="card-texts"><b>{title}</b><span class="summary">{meaning}</span></span></li> }
+        })
+    };
+    Vec::from_iter(glossary().named(&shown.query.get()).map(meaning))
 }
 
 /// Returns the cards of the tools that the search has found, or else of the rules.
@@ -119,7 +133,11 @@ fn card(card: Card) -> AnyView {
 }
 
 /// Shows what a lesson or another card says about itself, and how far the learner has come in it.
-fn texts(Card { about, bookmark, .. }: Card) -> AnyView {
+fn texts(
+    Card {
+        name, about, bookmark, ..
+    }: Card,
+) -> AnyView {
     let About {
         title,
         summary,
@@ -129,7 +147,7 @@ fn texts(Card { about, bookmark, .. }: Card) -> AnyView {
         is_edited,
         ..
     } = about.clone();
-    let (kind, assumes_knowledge) = (kind_name(&about), about.level != Level::FirstContact);
+    let (kind, assumes_knowledge) = (kind_name(&name, &about), about.level != Level::FirstContact);
     let progress = move || {
         let bookmark = bookmark.get();
         let class = if progress::is_done(&about, &bookmark) {
