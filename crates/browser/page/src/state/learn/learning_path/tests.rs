@@ -266,7 +266,11 @@ fn the_rule_for_entries_of_earlier_terms_finds_its_eight_cards() {
 #[test]
 fn the_name_of_a_kind_finds_its_cards() {
     let (english, german) = (Site::new("en"), Site::new("de"));
-    for (query, in_german, count) in [("challenge", "Herausforderung", 14), ("real bug", "echter Fehler", 5)] {
+    for (query, in_german, count) in [
+        ("challenge", "Herausforderung", 9),
+        ("dare", "Mutprobe", 5),
+        ("real bug", "echter Fehler", 5),
+    ] {
         assert_eq!(english.search(query).len(), count, "{query}");
         assert_eq!(german.search(in_german), english.search(query));
     }
