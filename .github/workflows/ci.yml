@@ -1,8 +1,7 @@
 name: CI
 
+# For a push to main, pages.yml calls this workflow.
 on:
-  push:
-    branches: [main]
   pull_request:
   workflow_call:
   workflow_dispatch:

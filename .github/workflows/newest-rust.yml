@@ -11,6 +11,7 @@ permissions:
 
 jobs:
   ci:
+    if: ${{ github.event_name != 'schedule' || !github.event.repository.private || vars.NIGHTLY == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:

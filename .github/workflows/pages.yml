@@ -1,9 +1,9 @@
 name: Pages
 
+# This workflow calls CI itself. If it only followed that workflow, GitHub would name each deployment after the newest commit instead of
+# the tested one, and drop the second of two with one name.
 on:
-  workflow_run:
-    workflows: [CI]
-    types: [completed]
+  push:
     branches: [main]
   workflow_dispatch:
 
@@ -16,21 +16,30 @@ concurrency:
   cancel-in-progress: false
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
   build:
-    # A pull request from a fork can have a branch `main`, too.
-    if: >-
-      github.event_name == 'workflow_dispatch' ||
-      (github.event.workflow_run.conclusion == 'success' && github.event.workflow_run.event == 'push')
+    needs: ci
+    # On the free plan, a private repository has no Pages.
+    if: ${{ !github.event.repository.private || vars.PUBLISH_PAGE == 'true' }}
+    permissions:
+      contents: read
+      pages: read
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
         with:
-          ref: ${{ github.event.workflow_run.head_sha || github.sha }}
           persist-credentials: false
+      # This fails, and says so, until the source of Pages is set to GitHub Actions.
+      - id: pages
+        uses: actions/configure-pages@v5
       - uses: ./.github/actions/rust
       # The group `browser` checks the size. A few bytes too many must not keep a page from its visitors.
-      - run: cargo xtask dist --licenses --ignore-budget
+      - run: cargo xtask dist --licenses --ignore-budget --address "$ADDRESS"
+        env:
+          ADDRESS: ${{ steps.pages.outputs.base_url }}
       - uses: actions/upload-pages-artifact@v5
         with:
           path: dist

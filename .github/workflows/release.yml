@@ -36,4 +36,4 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes \
-            "ftq-$version-x86_64-linux.tar.gz" "ftq_${version}_amd64.deb" "ftq-$version-site.zip"
+            "ftq-$version-x86_64-linux.tar.gz" "ftq_${version}_amd64.deb" "ftq-$version-site.zip" ftqueue.html
