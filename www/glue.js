@@ -29,7 +29,7 @@ function fill(template, html) {
 
 // The scripts that the site starts by name. They lie beside this file, except the service worker, which must lie beside
 // the page.
-const SCRIPTS = ["worker.js", "recorder-worker.js", "recorder-search.js", "viewer-worker.js", "sw.js"];
+const SCRIPTS = ["worker.js", "disk-keeper.js", "recorder-worker.js", "recorder-search.js", "viewer-worker.js", "sw.js"];
 let policy;
 
 // Returns the address of a script of this site. If the browser enforces Trusted Types, this goes through a policy;
@@ -42,4 +42,23 @@ export function ownScript(name) {
 function createScriptURL(name) {
   if (!SCRIPTS.includes(name)) throw new TypeError(`${name} is no script of this site`);
   return new URL(name, name === "sw.js" ? document.baseURI : import.meta.url).href;
+}
+
+/**
+ * Returns the address of a file of this build.
+ * @param {string} name
+ * @returns {string}
+ */
+export function siteFile(name) {
+  return globalThis.savedPage?.styles.get(name) ?? new URL(name, import.meta.url).href;
+}
+
+/**
+ * Returns the site as one HTML file: see `save-page.js`.
+ * @param {string} address
+ * @param {Uint8Array<ArrayBuffer>} [attached]
+ * @returns {Promise<[Blob, boolean]>}
+ */
+export async function packPage(address, attached) {
+  return (await import("./save-page.js")).pack(address, attached);
 }

@@ -6,7 +6,9 @@
 
 // Browsers separate stored data by host, not by folder, so each copy of the site stores everything under a name of its
 // own. The copy that is opened first has the plain name, and with it the data of releases that had only this name.
-const FOLDER = encodeURIComponent(new URL("./", document.baseURI).pathname);
+// A saved page can have any address, and stores no files.
+const isSaved = "savedPage" in globalThis;
+const FOLDER = isSaved ? "saved" : encodeURIComponent(new URL("./", document.baseURI).pathname);
 const FIRST = "ftqueue-first";
 const siteName = (first) => first === FOLDER ? "ftqueue" : `ftqueue${FOLDER}`;
 let firstFolder = FOLDER;
@@ -15,7 +17,7 @@ let firstFolder = FOLDER;
 // write to it at once, and other pages of the host may clear it.
 const nameSite = async () => {
   try {
-    await navigator.locks.request(FIRST, async () => {
+    if (!isSaved) await navigator.locks.request(FIRST, async () => {
       const root = await navigator.storage.getDirectory();
       const names = [];
       for await (const name of root.keys()) names.push(name);
@@ -30,7 +32,7 @@ const nameSite = async () => {
   }
   document.documentElement.dataset.site = siteName(firstFolder);
   try {
-    if (firstFolder) localStorage.setItem(FIRST, firstFolder);
+    if (firstFolder && !isSaved) localStorage.setItem(FIRST, firstFolder);
   } catch {
     // Without storage, copies share nothing.
   }
@@ -79,7 +81,7 @@ document.documentElement.lang = [query.get("lang"), storedLanguage, ...navigator
 // While this lock is held, the service worker keeps the files of this build for the page, even if the host has a newer
 // build. Without locks, it does not.
 const { build } = document.documentElement.dataset;
-navigator.locks?.request(`ftqueue ${new URL("./", document.baseURI)} ${build}`, { mode: "shared" }, () => new Promise(() => {})).catch(() => {});
+if (!isSaved) navigator.locks?.request(`ftqueue ${new URL("./", document.baseURI)} ${build}`, { mode: "shared" }, () => new Promise(() => {})).catch(() => {});
 
 const failedToStart = (why) => {
   const message = document.getElementById("start-message");
@@ -103,8 +105,11 @@ const start = async () => {
     typeof Worker !== "function" ? "Web Workers" :
     typeof MessageChannel !== "function" ? "message channels" : null;
   if (missing) return failedToStart(`this browser has no ${missing}. Use a current Chromium, Firefox or Safari.`);
-  if (location.protocol === "file:") return failedToStart("it was opened as a file, and browsers run it only from a web server. Start one in its folder, for example with “python3 -m http.server”.");
-  if (self.origin === "null") return failedToStart("it has no origin. A frame with “sandbox” also needs “allow-same-origin”.");
+  if (!isSaved && (location.protocol === "file:" || self.origin === "null")) {
+    if ("processes" in window) return failedToStart("it has no origin. A frame with “sandbox” also needs “allow-same-origin”.");
+    // A page without an origin may load neither modules nor Workers from its folder. The site as one file needs none.
+    return location.replace(`ftqueue.html${location.search}${location.hash}`);
+  }
   try {
     const { default: init, open_page } = await import("./page.js");
     await Promise.all([init(), siteNamed]);
@@ -113,6 +118,7 @@ const start = async () => {
     failedToStart(`${error.message ?? error}. Reload the page; if that does not help, use a current browser.`);
   }
 };
-document.addEventListener("DOMContentLoaded", start);
+if (isSaved) start();
+else document.addEventListener("DOMContentLoaded", start);
 // The first screen is whole by then.
 window.addEventListener("ftqueue-started", () => import("./viewer-start.js").catch(() => {}));

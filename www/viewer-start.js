@@ -1,6 +1,6 @@
 // The ways into the view *Your own Raft*: its buttons, files that are dropped, lines that are pasted, and the address. The view
 // itself is fetched when a person takes one of them.
-import { ownScript } from "./page.js";
+import { ownScript, packPage, siteFile } from "./page.js";
 
 /** @typedef {typeof import("./viewer.js")} Viewer */
 /** @typedef {[string, Blob]} NamedFile */
@@ -21,14 +21,14 @@ let loading;
 /** @returns {Promise<Viewer>} */
 async function load() {
   const { lang } = document.documentElement;
-  const href = new URL("viewer.css", import.meta.url).href;
+  const href = siteFile("viewer.css");
   const style = new Promise((onload, onerror) => {
     document.head.append(Object.assign(document.createElement("link"), { rel: "stylesheet", href, onload, onerror }));
   });
-  const texts = lang === "en" ? "" : fetch(new URL(`texts/${lang}/viewer.txt`, import.meta.url)).then((answer) => answer.text(), () => "");
+  const texts = lang === "en" ? "" : fetch(siteFile(`texts/${lang}/viewer.txt`)).then((answer) => answer.text(), () => "");
   const ready = import("./viewer.js").then((viewer) => viewer.default().then(() => viewer));
   const [viewer, catalogue] = await Promise.all([ready, texts, style]);
-  viewer.create_dialog((script, name) => new Worker(ownScript(script), { type: "module", name }), catalogue);
+  viewer.create_dialog((script, name) => new Worker(ownScript(script), { type: "module", name }), packPage, catalogue);
   return viewer;
 }
 

@@ -67,6 +67,8 @@ fn pack_page() {
     let paths = site::files::list(&site).unwrap_or_else(|error| panic!("{error:#}"));
     let files: std::collections::BTreeMap<String, Vec<u8>> = paths
         .into_iter()
+        // The program packs this one when it is asked for it.
+        .filter(|path| path != Path::new(site::saved::FILE))
         .map(|path| {
             let bytes = std::fs::read(site.join(&path)).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
             (path.to_string_lossy().replace('\\', "/"), bytes)

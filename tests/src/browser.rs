@@ -17,6 +17,9 @@ use crate::site::UNTRUSTED_HOST;
 /// The longest time for a script in the page. An operation waits while the cluster has no majority.
 const SCRIPT_SECONDS_MAX: u64 = 90;
 
+/// The folder that `tests/fonts.conf` names.
+const FONTS: &str = "/usr/share/fonts/truetype/dejavu";
+
 /// The initial size of a window.
 const WINDOW: (u32, u32) = (1440, 900);
 
@@ -52,6 +55,14 @@ impl Driver {
         let screen = (engine == Engine::WebKit).then(Screen::start);
         let mut command = Command::new(engine.driver());
         let group = Group::around(&mut command).expect("a process group can be started");
+        if engine == Engine::Firefox {
+            // `sudo` can pass on those of another user, and Firefox then refuses to run as root.
+            command.env_remove("XDG_RUNTIME_DIR").env_remove("XAUTHORITY");
+        }
+        // Canvases draw with the system's font, so each further font of the machine could change the pictures.
+        if Path::new(FONTS).is_dir() {
+            command.env("FONTCONFIG_FILE", concat!(env!("CARGO_MANIFEST_DIR"), "/fonts.conf"));
+        }
         if let Some(screen) = &screen {
             // Without these variables, it would look for another display and for the accessibility bus, which does not
             // run here.

@@ -756,6 +756,14 @@ impl Page {
         self.command("Browser.setDownloadBehavior", way);
     }
 
+    /// Lets every request to a network fail.
+    pub fn switch_network_off(&self) {
+        self.command("Network.enable", serde_json::json!({}));
+        let conditions =
+            serde_json::json!({ "offline": true, "latency": 0, "downloadThroughput": -1, "uploadThroughput": -1 });
+        self.command("Network.emulateNetworkConditions", conditions);
+    }
+
     /// Saves a screenshot of the page.
     pub fn picture(&self, path: &Path) {
         self.runtime

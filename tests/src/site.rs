@@ -91,6 +91,9 @@ impl Site {
     pub fn compressed(name: &str) -> Site {
         Site::changed(name, |folder| {
             for path in site::files::list(folder).expect("the site can be read") {
+                if path.ends_with(site::saved::FILE) {
+                    continue;
+                }
                 let path = folder.join(path);
                 let bytes = fs::read(&path).expect("the site has the file");
                 let compressed = weight::brotli(&bytes).expect("bytes can be compressed");
@@ -127,6 +130,11 @@ impl Site {
     /// Returns the address of the built page as a file on this machine.
     pub fn file_address() -> String {
         format!("file://{}", built_folder().join("index.html").display())
+    }
+
+    /// Returns the address of the built site as one file on this machine.
+    pub fn one_file_address() -> String {
+        format!("file://{}", built_folder().join(site::saved::FILE).display())
     }
 
     /// Serves a copy that the test may change.

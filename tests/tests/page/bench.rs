@@ -141,6 +141,33 @@ fn first_leader() {
     }
 }
 
+/// Measures the site as one file: its size, and its time to the first leader beside that of the site on this machine.
+#[test]
+#[ignore = "a measurement: cargo xtask bench"]
+fn one_file() {
+    const VISITS: usize = 9;
+    let file = Site::one_file_address();
+    let mut times_ms = [Vec::new(), Vec::new()];
+    for _ in 0..VISITS {
+        let site = Site::built();
+        for (address, times_ms) in [site.address(), file.clone()].iter().zip(&mut times_ms) {
+            // Each visit has a fresh profile.
+            tests::drive_address(&format!("{address}?view=simple"), |page| {
+                let mark = "return performance.getEntriesByName('first leader')[0]?.startTime";
+                times_ms.push(tests::eventually(30.0, "a leader", || page.eval(mark).as_f64()));
+            });
+        }
+    }
+    let [site_ms, file_ms] = times_ms.map(|mut all| {
+        all.sort_unstable_by(f64::total_cmp);
+        all[VISITS / 2]
+    });
+    let megabytes = std::fs::metadata(file.trim_start_matches("file://")).unwrap().len() as f64 / 1e6;
+    figure("one_file_mb", megabytes);
+    figure("one_file_leader_ratio", file_ms / site_ms);
+    println!("one file of {megabytes:.2} MB shows a leader after {file_ms:.0} ms, and the site after {site_ms:.0} ms");
+}
+
 /// Measures an idle page: five nodes in real time.
 #[test]
 #[ignore = "a measurement: cargo xtask bench"]

@@ -7,8 +7,6 @@ use std::time::Instant;
 
 use tests::{Page, drive, wait_until};
 
-use crate::dares::{MOVES, waits_with};
-use crate::learning::says;
 use crate::pictures::folder;
 use crate::simple_layout::first_screen;
 use crate::slow_motion::{is_slow, set_pace, story_of};
@@ -46,10 +44,16 @@ impl Film<'_> {
     fn play(&mut self, selector: &str) {
         self.click(selector);
         wait_until(10.0, "slow motion", || is_slow(self.page));
+        self.watch(SECONDS_MAX);
+    }
+
+    /// Adds frames in real time until slow motion ends, but for at most so long.
+    fn watch(&mut self, seconds_max: f64) {
+        let start = Instant::now();
         loop {
             let began = Instant::now();
             self.take();
-            let goes_on = is_slow(self.page);
+            let goes_on = is_slow(self.page) && start.elapsed().as_secs_f64() < seconds_max;
             self.frames.push(began.elapsed().as_secs_f64());
             if !goes_on {
                 return;
@@ -73,7 +77,7 @@ impl Film<'_> {
 
 #[test]
 #[ignore = "it writes pictures: cargo xtask film"]
-fn of_a_crash_a_look_inside_and_a_lost_item() {
+fn of_a_crash_and_a_changed_line() {
     drive("?view=simple&theme=light", |page| {
         page.resize(1340, 870);
         first_screen(page);
@@ -85,32 +89,27 @@ fn of_a_crash_a_look_inside_and_a_lost_item() {
             folder: folder(),
             frames: Vec::new(),
         };
-        film.click("[data-do=push]");
+        film.rest(0.8);
+        film.play("[data-do=push]");
         story_of(page, "You pushed 42");
         film.rest(0.8);
         film.play(".node.leader");
         film.rest(0.8);
 
-        page.eval(
-            "[...document.querySelectorAll('.episode [data-at]')].findLast((it) => it.textContent.includes('becomes leader')).click()",
-        );
-        says(page, ".sentence", "becomes leader");
-        film.click(".log-row.leads b");
-        says(page, "#page", "currentTerm");
-        film.rest(2.2);
-        film.click("[data-do=why]");
-        page.find("[data-do=take-rule]");
-        film.rest(2.2);
-
-        film.click("[data-do=take-rule]");
-        waits_with(page, "Your move.");
-        film.rest(1.5);
-        for (selector, words) in MOVES {
-            film.play(selector);
-            waits_with(page, words);
-            film.rest(0.6);
-        }
-        film.rest(2.6);
+        film.click(".top [data-do=rules]");
+        film.click("[data-rule=copies_needed] > button");
+        page.find("#rule-field");
+        film.rest(2.0);
+        page.eval("const field = document.querySelector('#rule-field'); field.focus(); field.select();");
+        page.press("1");
+        film.rest(2.0);
+        film.click("[data-do=find-out]");
+        page.shows_within(120.0, "#story .change-answer", "Unsafe");
+        wait_until(30.0, "slow motion", || is_slow(page));
+        film.watch(4.0);
+        film.click("[data-do=slow-skip]");
+        page.shows_within(60.0, ".guide", "And real Raft?");
+        film.rest(4.0);
         film.finish();
     });
 }

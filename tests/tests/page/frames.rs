@@ -49,15 +49,15 @@ fn a_frame_with_the_smallest_sandbox_searches_and_leaves_the_history_alone() {
 }
 
 #[test]
-fn a_task_that_needs_disks_says_so_where_the_logs_are_in_memory() {
+fn a_task_that_needs_disks_is_set_where_the_browser_stores_nothing() {
     drive_without_site_data("?nodes=3&learn=when-the-power-fails", |page| {
         says(page, ".lesson", "1 of 6");
         wait_until(60.0, "the last step", || {
             page.eval("document.querySelector('[data-do=lesson-next]:not(.leaves)')?.click()");
             page.text(".lesson").contains("6 of 6")
         });
-        says(page, ".lesson", "needs nodes with disks");
-        assert_eq!(page.text(".goal"), "");
+        page.find(".goal");
+        assert_eq!(page.text(".no-disks"), "");
     });
 }
 

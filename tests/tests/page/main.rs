@@ -51,6 +51,7 @@ mod released;
 mod reload;
 mod rollback;
 mod rules;
+mod saved_page;
 mod saving;
 mod searches;
 mod servers;

@@ -72,7 +72,7 @@ fn an_operator_drops_a_folder_reads_why_the_leader_changed_and_sends_a_link() {
         says(page, CHOSEN_LINE, "newRaft");
         assert_eq!(page.status().up().count(), 3, "the typed digit has crashed no node");
 
-        page.click_text("#own-raft .file-tools button", "Make a link…");
+        page.click_text("#own-raft .file-tools button", "Share…");
         says(page, "#own-raft .link-line", "lines of these files");
         page.click("#own-raft .copy");
         says(page, "#own-raft .link-line", "characters");

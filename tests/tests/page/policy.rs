@@ -147,7 +147,6 @@ fn a_page_that_cannot_start_says_why() {
     drive_patiently(&Site::built(), IDLE, |page| {
         a_part_that_does_not_come_is_asked_for_once(page);
         a_page_whose_first_script_is_missing_says_so(page);
-        a_frame_without_an_origin_says_what_it_wants(page);
     });
 }
 
@@ -159,18 +158,6 @@ fn a_page_whose_first_script_is_missing_says_so(page: &Page) {
     assert!(said().contains("being started"), "{}", said());
     wait_until(15.0, "advice", || said().contains("reload the page"));
     assert_eq!(page.eval("return typeof ftqueue"), Value::from("undefined"));
-}
-
-/// Other pages may show this page in a frame. Without an origin it cannot run, but it says what it needs.
-fn a_frame_without_an_origin_says_what_it_wants(page: &Page) {
-    let frame = format!(
-        "<iframe sandbox='allow-scripts' src='{}?nodes=3'></iframe>",
-        page.address()
-    );
-    page.load(&serve_text(frame));
-    wait_until(15.0, "advice", || {
-        page.in_frame(|| page.text("#starting")).contains("allow-same-origin")
-    });
 }
 
 /// Serves one document without the site's policy, which would allow no frame in it. Returns its address.

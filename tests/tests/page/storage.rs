@@ -201,8 +201,7 @@ fn a_damaged_log_is_refused_with_the_place_and_can_be_wiped(page: &Page, qid: i6
     assert_eq!(page.pop_all(qid), (0..=20).collect::<Vec<_>>());
 }
 
-/// Browsers store no files for a page that came over plain http. A node that crashes forgets everything, but the others
-/// still have it.
+/// Browsers store no files for a page that came over plain http. The tab keeps the logs.
 #[test]
 fn over_plain_http_logs_are_in_memory_and_one_crash_loses_nothing() {
     drive_site(&Site::over_plain_http(), "?nodes=3", |page| {

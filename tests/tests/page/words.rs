@@ -48,7 +48,7 @@ fn text_pictures_and_files_are_pasted_copied_and_dropped() {
         the_history_has_the_commands_of_all_tabs(page);
         a_link_that_cannot_be_copied_is_shown(page);
         dropped_files_open_and_a_folder_gets_advice(page);
-        the_page_as_a_file_asks_for_a_web_server(page);
+        the_page_as_a_file_leads_to_the_site_in_one_file(page);
     });
 }
 
@@ -269,13 +269,12 @@ fn dropped_files_open_and_a_folder_gets_advice(page: &Page) {
     });
 }
 
-fn the_page_as_a_file_asks_for_a_web_server(page: &Page) {
+fn the_page_as_a_file_leads_to_the_site_in_one_file(page: &Page) {
     page.load(&Site::file_address());
-    let said = page.text("#start-message");
-    assert!(
-        said.contains("opened as a file") && said.contains("web server"),
-        "{said}"
-    );
+    wait_until(30.0, "a leader in the file", || {
+        let leads = "return location.pathname.endsWith('/ftqueue.html') && !!document.querySelector('.node.leader')";
+        page.try_eval(leads) == Ok(true.into())
+    });
 }
 
 /// Restarts add entries to the log, and make the nodes forget what they have applied.

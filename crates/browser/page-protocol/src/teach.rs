@@ -53,6 +53,8 @@ pub enum LinkUse {
     Address,
     /// The HTML of a frame.
     Frame,
+    /// A saved page.
+    Page,
 }
 
 /// A report for the lesson editor.

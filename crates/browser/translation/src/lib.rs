@@ -15,6 +15,7 @@
 mod catalogue;
 pub mod link;
 mod matcher;
+pub mod saved_page;
 mod template;
 mod translator;
 

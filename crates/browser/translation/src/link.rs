@@ -75,6 +75,11 @@ impl Link {
         Link { address, warnings }
     }
 
+    /// Returns the end of the address, from its `?` or `#` on.
+    pub fn ending(&self) -> &str {
+        &self.address[self.address.find(['?', '#']).unwrap_or(self.address.len())..]
+    }
+
     /// Returns the HTML of a frame that shows this link, and is so many pixels high.
     pub fn frame_code(&self, height: u32) -> String {
         // The browser has encoded quotation marks and angle brackets in the address.
@@ -93,6 +98,11 @@ impl Link {
         }
         text
     }
+}
+
+/// Reports whether links to the page with this address work only on its computer or in its network.
+pub fn is_local(page: &str) -> bool {
+    Reach::of(page.split(['?', '#']).next().unwrap_or_default()) != Reach::Anywhere
 }
 
 /// Returns the fields of a query that also apply in other browsers, followed by new ones.

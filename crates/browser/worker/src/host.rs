@@ -22,11 +22,12 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MessagePort;
 
+use crate::keeper::Keeper;
 use crate::platform::WorkerPlatform;
 use crate::port::{self, Ports};
 use crate::scheduler::LoopScheduler;
 use crate::scope;
-use crate::storage::{self, StorageError};
+use crate::storage::{self, StorageError, WorkerDisk};
 use crate::whole_state;
 
 /// The host of one node. A Worker has one; tests have several.
@@ -99,7 +100,7 @@ impl Host {
         let mut arrivals = vec![Arrival::Time(batch.sent_at)];
         for message in batch.messages {
             match message {
-                ToNode::Boot(boot) => self.boot(*boot, port.take()),
+                ToNode::Boot(boot) => self.boot(*boot, port.take(), port::disk_port(data)),
                 // This comes before the clock is read. A busy Worker would otherwise run ahead at the old speed.
                 ToNode::SetClock(setting) if let Stage::Running(run_loop) = &mut *self.stage.borrow_mut() => {
                     run_loop.clock.set(setting)
@@ -125,7 +126,7 @@ impl Host {
     }
 
     /// Starts the node that `boot` describes, and posts its inputs to `tape`. Only the first call has an effect.
-    fn boot(&self, boot: Boot, tape: Option<MessagePort>) {
+    fn boot(&self, boot: Boot, tape: Option<MessagePort>, keeper: Option<MessagePort>) {
         if !matches!(*self.stage.borrow(), Stage::Waiting) {
             return;
         }
@@ -136,7 +137,7 @@ impl Host {
         });
         let this = self.this.clone();
         spawn_local(async move {
-            let mut recovered = recover(&boot, this.clone(), tape).await;
+            let mut recovered = recover(&boot, this.clone(), tape, keeper).await;
             loop {
                 // If the host was dropped meanwhile, the node is not needed any more.
                 let Some(host) = this.upgrade() else { return };
@@ -208,7 +209,9 @@ impl Host {
                 if run_loop.clock.paused_at().is_some() || self.roll_call.get().is_some() {
                     run_loop.record_steps();
                 }
-                let has_reported = matches!(next, Ok(NextTurn::At { .. })) && !run_loop.node.has_urgent_news();
+                let is_flushing = run_loop.platform.keeper.as_ref().is_some_and(Keeper::is_flushing);
+                let has_reported =
+                    matches!(next, Ok(NextTurn::At { .. })) && !run_loop.node.has_urgent_news() && !is_flushing;
                 if has_reported && let Some(called) = self.roll_call.take() {
                     let sent_at = run_loop.clock.paused_at().map_or(called, |paused| paused.max(called));
                     let messages = Vec::new();
@@ -313,8 +316,7 @@ fn start_error(error: impl Into<StorageError>) -> StartError {
 
 /// Opens the disk. If the node continues from a past instant, the disk gets the log of that instant. While the disk is
 /// full, it tries again.
-async fn open(boot: &Boot, host: &Weak<Host>) -> Result<storage::Opened, StorageError> {
-    let directory = boot.directory.as_ref().map(String::as_str).map_err(String::as_str);
+async fn open(directory: &str, boot: &Boot, host: &Weak<Host>) -> Result<storage::Opened, StorageError> {
     let resumes_from = boot.resume.as_ref().and_then(|resume| resume.file.as_ref());
     loop {
         let opened = storage::open(directory, boot.id).await.and_then(|mut opened| {
@@ -332,23 +334,48 @@ async fn open(boot: &Boot, host: &Weak<Host>) -> Result<storage::Opened, Storage
     }
 }
 
+/// Opens the files that the keeper has at the other end of a port. After a rollback, the page has given it the new ones.
+async fn open_kept(port: Option<MessagePort>, host: Weak<Host>) -> Result<(storage::Opened, Keeper), StorageError> {
+    let port = port.ok_or_else(|| StorageError::Failed("the page has no place for its log".to_owned()))?;
+    let go_on = move || host.upgrade().into_iter().for_each(|host| host.enqueue([]));
+    let (keeper, files, files_were_missing) = Keeper::open(port, go_on).await;
+    let disk = WorkerDisk::new(files)?;
+    Ok((
+        storage::Opened {
+            disk,
+            files_were_missing,
+        },
+        keeper,
+    ))
+}
+
 /// Opens the disk and starts the node from it, or from the state in `boot`.
-async fn recover(boot: &Boot, host: Weak<Host>, tape: Option<MessagePort>) -> Result<Recovered, StartError> {
+async fn recover(
+    boot: &Boot,
+    host: Weak<Host>,
+    tape: Option<MessagePort>,
+    keeper: Option<MessagePort>,
+) -> Result<Recovered, StartError> {
     let started = scope::wall_ms();
-    let storage::Opened {
-        disk,
-        storage,
-        files_were_missing,
-    } = open(boot, &host).await.map_err(start_error)?;
+    let (opened, storage, keeper) = match &boot.directory {
+        Ok(directory) => (
+            open(directory, boot, &host).await.map_err(start_error)?,
+            Storage::Opfs,
+            None,
+        ),
+        Err(why) => {
+            let (opened, keeper) = open_kept(keeper, host.clone()).await.map_err(start_error)?;
+            (opened, Storage::Tab { why: why.clone() }, Some(keeper))
+        }
+    };
     let has_state = boot.resume.as_ref().is_some_and(|resume| resume.state.is_some());
     if has_state && !whole_state::fetch().await {
         let why = "its Worker could not load its code".to_owned();
         return Err(StartError::Refused(why, Remedy::Restart));
     }
-    let durability = match &storage {
-        Storage::Memory { .. } => Durability::Memory,
-        _ if files_were_missing && boot.boot > 1 => Durability::Cleared,
-        _ => Durability::Kept,
+    let durability = match opened.files_were_missing && boot.boot > 1 {
+        true => Durability::Cleared,
+        false => Durability::Kept,
     };
     let (this, receiver) = (host.clone(), host);
     let receive = move |from: NodeId, bytes: Vec<u8>| {
@@ -359,9 +386,10 @@ async fn recover(boot: &Boot, host: Weak<Host>, tape: Option<MessagePort>) -> Re
     let platform = WorkerPlatform {
         ports: Ports::new(receive),
         tape,
+        keeper,
     };
     let (mut run_loop, mut recovery) =
-        run_loop::start(boot, disk, durability, platform).map_err(|unable| match unable {
+        run_loop::start(boot, opened.disk, durability, platform).map_err(|unable| match unable {
             node::storage::StorageReadError::Disk(error) => start_error(error),
             node::storage::StorageReadError::Refused(why, remedy) => StartError::Refused(why, remedy),
         })?;

@@ -1,8 +1,8 @@
 //! One FTQueue node in one dedicated Web Worker.
 //!
 //! [`start_node`] creates a [`host::Host`], which receives the page's messages and runs the node. The run loop is
-//! [`node::run_loop`], as in server processes. [`platform`] gives it a clock, ports and the recorder; [`storage`] its
-//! log files; [`port`] the ports to the other nodes; [`scheduler`] decides when it runs.
+//! [`node::run_loop`], as in server processes. [`platform`] gives it a clock, ports and the recorder; [`storage`] or
+//! [`keeper`] its log files; [`port`] the ports to the other nodes; [`scheduler`] decides when it runs.
 //!
 //! *Architecture Invariant:* the Worker decides nothing. It moves bytes between ports, log files and
 //! [`node::Node`], and tells the node the time.
@@ -10,6 +10,7 @@
 //! *Architecture Invariant:* messages between nodes go from Worker to Worker, so the page cannot delay them.
 
 pub mod host;
+pub mod keeper;
 pub mod platform;
 pub mod port;
 mod reports;

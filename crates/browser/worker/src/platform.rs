@@ -2,11 +2,13 @@
 
 use std::cell::Cell;
 
+use node::WriteId;
 use node::record::TapeSegment;
 use node::run_loop::{Platform, WholeState};
 use raft_core::NodeId;
 use web_sys::MessagePort;
 
+use crate::keeper::Keeper;
 use crate::port::{self, Ports};
 use crate::scope;
 use crate::storage::WorkerDisk;
@@ -27,6 +29,8 @@ pub struct WorkerPlatform {
     pub ports: Ports,
     /// The port to the recorder; `None` if the node is not recorded.
     pub tape: Option<MessagePort>,
+    /// The Worker that keeps the log files; `None` if the browser stores them.
+    pub keeper: Option<Keeper>,
 }
 
 impl Platform for WorkerPlatform {
@@ -54,6 +58,10 @@ impl Platform for WorkerPlatform {
             port::post(tape, segment);
             SEGMENTS_POSTED.set(segments_posted().saturating_add(1));
         }
+    }
+
+    fn end_of_flush(&mut self, made: Option<(WriteId, u64)>) -> Option<(WriteId, u64)> {
+        self.keeper.as_mut().map_or(made, |keeper| keeper.end_of_flush(made))
     }
 
     fn whole_state(&self) -> WholeState {

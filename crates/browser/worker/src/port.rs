@@ -99,6 +99,8 @@ extern "C" {
     #[wasm_bindgen(method, getter)]
     fn port(this: &Parcel) -> JsValue;
     #[wasm_bindgen(method, getter)]
+    fn disk(this: &Parcel) -> JsValue;
+    #[wasm_bindgen(method, getter)]
     fn dozes(this: &Parcel) -> JsValue;
     #[wasm_bindgen(method, setter)]
     fn set_dozes(this: &Parcel, dozes: bool);
@@ -142,4 +144,9 @@ pub fn unpack(parcel: &JsValue) -> Option<(Vec<u8>, Option<MessagePort>)> {
     let parcel: &Parcel = parcel.is_object().then(|| parcel.unchecked_ref())?;
     let bytes = parcel.bytes().dyn_into::<Uint8Array>().ok()?.to_vec();
     Some((bytes, parcel.port().dyn_into().ok()))
+}
+
+/// Returns the port to the keeper of the log files, if a [`parcel`] brings one.
+pub(crate) fn disk_port(parcel: &JsValue) -> Option<MessagePort> {
+    parcel.unchecked_ref::<Parcel>().disk().dyn_into().ok()
 }

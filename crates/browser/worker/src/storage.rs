@@ -1,17 +1,16 @@
-//! The node's log files: in the Origin Private File System, or in memory if the page says so.
+//! The node's log files: in the Origin Private File System. Where there is none, see [`crate::keeper`].
 //!
 //! A synchronous access handle is exclusive, and its `flush` makes the data durable. The browser releases the handle of
 //! a terminated Worker a little after the Worker has ended, so opening is tried again for a while.
 //!
 //! A file that cannot be opened is an error, and never a reason to use memory instead: a node that forgets its vote or
-//! its log breaks the guarantees of the cluster. Only the page decides to keep all logs of a cluster in memory, before
+//! its log breaks the guarantees of the cluster. Only the page decides that the tab keeps all logs of a cluster, before
 //! any node has acknowledged anything.
 
 use std::fmt;
 
 use js_sys::{Function, Promise, Reflect};
-use node::disk::{DiskError, MemoryLog, RawFile, Refusal};
-use node::protocol::Storage;
+use node::disk::{DiskError, RawFile, Refusal};
 use raft_core::NodeId;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
@@ -63,18 +62,16 @@ impl From<DiskError> for StorageError {
 /// A node's disk, with files in the browser or in memory.
 pub type WorkerDisk = node::disk::Disk<Box<dyn RawFile>>;
 
-/// Opens the disk of a node: two files in `directory`, which are created if they are missing. If `directory` is an
-/// error, the disk is in memory, and the error is the reason.
+/// Opens the disk of a node: two files in `directory`, which are created if they are missing.
 ///
 /// # Errors
 /// A file cannot be opened, for instance because another tab holds it.
-pub async fn open(directory: Result<&str, &str>, id: NodeId) -> Result<Opened, StorageError> {
+pub async fn open(directory: &str, id: NodeId) -> Result<Opened, StorageError> {
     let [first, second] = file_names(id);
     let first = open_file(directory, &first).await?;
     let second = open_file(directory, &second).await?;
     Ok(Opened {
         disk: WorkerDisk::new([first.log, second.log])?,
-        storage: first.storage,
         files_were_missing: first.was_missing && second.was_missing,
     })
 }
@@ -83,8 +80,6 @@ pub async fn open(directory: Result<&str, &str>, id: NodeId) -> Result<Opened, S
 pub struct Opened {
     /// The disk.
     pub disk: WorkerDisk,
-    /// Where the disk stores its data.
-    pub storage: Storage,
     /// Whether both files were missing.
     pub files_were_missing: bool,
 }
@@ -93,8 +88,6 @@ pub struct Opened {
 pub struct OpenedFile {
     /// The file.
     pub log: Box<dyn RawFile>,
-    /// Where the file stores its data.
-    pub storage: Storage,
     /// Whether the file was missing.
     pub was_missing: bool,
 }
@@ -108,17 +101,7 @@ pub fn file_names(id: NodeId) -> [String; 2] {
 ///
 /// # Errors
 /// As for [`open`].
-pub async fn open_file(directory: Result<&str, &str>, name: &str) -> Result<OpenedFile, StorageError> {
-    let directory = match directory {
-        Ok(directory) => directory,
-        Err(why) => {
-            return Ok(OpenedFile {
-                log: Box::new(MemoryLog::default()),
-                storage: Storage::Memory { why: why.into() },
-                was_missing: true,
-            });
-        }
-    };
+pub async fn open_file(directory: &str, name: &str) -> Result<OpenedFile, StorageError> {
     let (file, was_missing) = file_handle(root().await?, directory, name).await?;
     if !Reflect::has(&file, &"createSyncAccessHandle".into()).unwrap_or(false) {
         let why = "this browser has no synchronous access to private files".into();
@@ -127,7 +110,6 @@ pub async fn open_file(directory: Result<&str, &str>, name: &str) -> Result<Open
     let log = OpfsLog::new(access_handle(&file, &format!("{directory}/{name}")).await?);
     Ok(OpenedFile {
         log: Box::new(log),
-        storage: Storage::Opfs,
         was_missing,
     })
 }

@@ -441,14 +441,35 @@ pub(crate) struct Export {
     /// A saved simulation, or a run that the page or `ftq cluster` has recorded
     pub(crate) file: PathBuf,
     /// The format
-    #[arg(long, value_name = "jsonl|shiviz|chrome|perfetto|history|tla|raft-events")]
-    pub(crate) to: To,
+    #[arg(long, value_name = "jsonl|shiviz|chrome|perfetto|history|tla|raft-events|html")]
+    pub(crate) to: ExportAs,
     /// The file to write (default: standard output)
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
+    /// For html: the folder of a built page, instead of the page inside this program
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) site: Option<PathBuf>,
 }
 
-/// The format of an export: one that the page writes, too, Perfetto's own, a module of TLA+, or the one that any Raft can write.
+/// What an export is: the events of the run, or a page that plays it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ExportAs {
+    Events(To),
+    Page,
+}
+
+impl FromStr for ExportAs {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<ExportAs, String> {
+        match text {
+            "html" => Ok(ExportAs::Page),
+            text => (text.parse().map(ExportAs::Events)).map_err(|why: String| format!("{why}, html")),
+        }
+    }
+}
+
+/// The format of events: one that the page writes, too, Perfetto's own, a module of TLA+, or the one that any Raft can write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum To {
     Text(Format),
@@ -483,12 +504,15 @@ const FORMATS: &str = "Formats:
   history   the calls of clients and their answers, for checkers of
             linearizability (Jepsen's EDN)
   tla       the steps of all nodes as a module of TLA+, which `cargo xtask spec`
-            holds against the specification
+            compares with the specification
   raft-events
             roles, votes, logs and messages, in the format that any Raft can
             write for `ftq check`
+  html      the whole page with this run inside; it opens with a double click,
+            without a network
 
-Example:
+Examples:
+  ftq export failure.ftq --to html --out failure.html
   ftq export failure.ftq --to perfetto --out failure.pftrace
 
 Exit codes:

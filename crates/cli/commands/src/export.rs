@@ -1,15 +1,16 @@
-//! `ftq export`: writes the events of a saved run for other programs.
+//! `ftq export`: writes the events of a saved run for other programs, or a page that plays it.
 
 mod perfetto;
 mod tla;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::io::{self, BufWriter, ErrorKind, Write};
+use std::io::{self, BufWriter, ErrorKind, IsTerminal, Write};
 use std::path::Path;
 
 use raft_core::Instant;
 use recorder::{Boots, RaftEvents, ReplayedRun};
+use server::site_files::Inside;
 use sim::{FaultSpec, Progress, Scenario, run_observed, run_with_changes, run_with_states};
 use trace::RunEvent;
 use trace::export::tracks::Tracks;
@@ -18,10 +19,11 @@ use trace::export::{Exporter, Format};
 use perfetto::Perfetto;
 use tla::Tla;
 
-use crate::args::{Export, To};
+use crate::args::{Export, ExportAs, To};
 use crate::exit::Exit;
 use crate::files::{self, Output};
 use crate::out::{self, counted};
+use crate::page_files;
 use crate::progress::Line;
 use crate::scenario_file::{self, RECORDED};
 use crate::signals::Signals;
@@ -34,14 +36,12 @@ enum Source {
 }
 
 impl Source {
-    fn read(file: &Path) -> Result<Source, String> {
+    fn parse(file: &Path, bytes: &[u8]) -> Result<Source, String> {
         let path = file.display();
-        let bytes =
-            files::read(file, recorder::FILE_BYTES_MAX).map_err(|error| scenario_file::unreadable(file, &error))?;
         if !bytes.starts_with(RECORDED) {
-            return scenario_file::parse(file, &bytes).map(|scenario| Source::Simulated(Box::new(scenario)));
+            return scenario_file::parse(file, bytes).map(|scenario| Source::Simulated(Box::new(scenario)));
         }
-        let run = ReplayedRun::of(&bytes).map_err(|error| format!("{path}: {error}"))?;
+        let run = ReplayedRun::of(bytes).map_err(|error| format!("{path}: {error}"))?;
         Ok(Source::Recorded(Box::new(run)))
     }
 
@@ -115,36 +115,63 @@ impl To {
 ///
 /// # Errors
 /// The run cannot be read, or the export cannot be written.
-pub(crate) fn export(args: &Export) -> Result<Exit, String> {
-    let source = Source::read(&args.file)?;
+pub(crate) fn export(args: &Export, page: &[u8]) -> Result<Exit, String> {
+    let run = &args.file;
+    let bytes = files::read(run, recorder::FILE_BYTES_MAX).map_err(|error| scenario_file::unreadable(run, &error))?;
+    let source = Source::parse(run, &bytes)?;
     let signals = Signals::listen()?;
-    if args.to == To::Text(Format::History) && !source.rollbacks().is_empty() {
+    if args.to == ExportAs::Events(To::Text(Format::History)) && !source.rollbacks().is_empty() {
         out::warn(
             "this run has rollbacks (the fault go-back), so the history also contains answers that were undone later. A checker that does not \
              know of the rollbacks reports them as errors",
         );
     }
+    // Returns whether the run violates a guarantee, and what was written.
+    let write = |out: &mut dyn Write| -> Result<(bool, io::Result<String>), String> {
+        if let ExportAs::Events(to) = args.to {
+            let (is_violated, count) = write_to(to, &source, BufWriter::new(out), &signals);
+            return Ok((is_violated, count.map(|count| counted(count, "event"))));
+        }
+        let html = page_with(args, page, &bytes)?;
+        let is_violated = source.replay(To::Text(Format::History), || !signals.received(), |_| {});
+        let written = out.write_all(html.as_bytes()).and_then(|()| out.flush());
+        let size = format!("a page of {:.1} MB", html.len() as f64 / 1e6);
+        Ok((is_violated, written.map(|()| size)))
+    };
     let Some(path) = &args.out else {
-        let (is_violated, written) = write_to(args.to, &source, BufWriter::new(io::stdout().lock()), &signals);
+        let (is_violated, written) = write(&mut io::stdout().lock())?;
         out::check_written(written.map(|_| ()))?;
         return Ok(exit_of(is_violated, &signals));
     };
-    if same_file::is_same_file(&args.file, path).unwrap_or(false) {
+    if same_file::is_same_file(run, path).unwrap_or(false) {
         return Err(format!(
             "{} is the run itself: use another file for --out",
             path.display()
         ));
     }
     let mut file = Output::create(path)?;
-    let (is_violated, written) = write_to(args.to, &source, BufWriter::new(&mut file), &signals);
-    let count = written.map_err(|error| format!("{} was not written: {error}", path.display()))?;
+    let (is_violated, written) = write(&mut file)?;
+    let what = written.map_err(|error| format!("{} was not written: {error}", path.display()))?;
     if signals.received() {
         out::warn(&format!("{} was not written", path.display()));
     } else {
         file.finish()?;
-        out::warn(&format!("{} written to {}", counted(count, "event"), path.display()));
+        out::warn(&format!("{what} written to {}", path.display()));
     }
     Ok(exit_of(is_violated, &signals))
+}
+
+/// Returns the whole page as one file, with the run inside.
+fn page_with(args: &Export, page: &[u8], bytes: &[u8]) -> Result<String, String> {
+    if args.out.is_none() && io::stdout().is_terminal() {
+        return Err("a page has megabytes: name its file, as in --out run.html".to_owned());
+    }
+    let name = &args.file.file_name().unwrap_or_default().to_string_lossy();
+    let packed = page_files::find(args.site.as_deref(), page)?.as_one_file(Inside::Run { name, bytes })?;
+    if !packed.is_optimized {
+        out::warn("this build of the page makes a larger file than that of a release or of `cargo xtask dist`");
+    }
+    Ok(packed.html)
 }
 
 fn exit_of(is_violated: bool, signals: &Signals) -> Exit {

@@ -104,7 +104,7 @@ fn run_command(build: &Build) -> ExitCode {
         Command::Bench(args) => bench::bench(&args),
         Command::Replay(args) => replay::replay(&args),
         Command::Explain(args) => explain::explain(&args),
-        Command::Export(args) => export::export(&args),
+        Command::Export(args) => export::export(&args, build.page),
         Command::Node(args) => servers::node(&args),
         Command::Configure(args) => configure::configure(&args),
         Command::Health(args) => servers::health(&args),

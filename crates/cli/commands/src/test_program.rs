@@ -41,7 +41,8 @@ The nodes have clocks of their own. So the saved run can be watched again, but n
 Exit codes:
   0  no rule and no guarantee is broken
   1  a rule or a guarantee is broken
-  2  the program does not start, exits, hangs, floods or breaks the protocol";
+  2  the program does not start, exits, hangs, floods, breaks the protocol
+     or completes no write";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]

@@ -29,6 +29,7 @@ mod machines;
 mod members;
 mod moving;
 mod namespaces;
+mod one_file;
 mod output;
 mod own_raft;
 mod page_access;

@@ -179,8 +179,8 @@ pub struct Boot {
     /// The lower bound for the time by which the Worker's wall clock is ahead of the page's, in milliseconds. See
     /// [`crate::batch::ClockOffset`].
     pub ahead_ms_least: f64,
-    /// The directory of the node's log files in the Origin Private File System, or the reason why its log must be in memory. All nodes of
-    /// a cluster must have the same kind: a single node that forgets its votes could break the guarantees of the others.
+    /// The directory of the node's log files in the Origin Private File System, or the reason why the tab keeps its log. All nodes of
+    /// a cluster must have the same kind: a single node that forgets its votes at a reload could break the guarantees of the others.
     pub directory: Result<String, String>,
     /// The settings of the outgoing links.
     pub links: Vec<(NodeId, LinkSettings)>,
@@ -226,7 +226,7 @@ pub enum Remedy {
 pub enum Storage {
     /// In the Origin Private File System: it survives a crash and a reload.
     Opfs,
-    /// In memory. The log is lost when the Worker ends.
+    /// In memory. The log is lost when the Worker ends. Only the runs of earlier releases have such nodes.
     Memory {
         /// The reason why it is not in a file.
         why: String,
@@ -237,6 +237,11 @@ pub enum Storage {
         pid: u32,
         /// Whether `cluster.toml` says that the log is in memory only. It is then lost when the process ends.
         in_memory: bool,
+    },
+    /// In the memory of another Worker of the page: it survives a crash, but no reload.
+    Tab {
+        /// The reason why it is not in a file.
+        why: String,
     },
 }
 

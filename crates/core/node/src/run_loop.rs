@@ -54,6 +54,12 @@ pub trait Platform {
     /// Sends recorded inputs to the recorder.
     fn record(&mut self, segment: &TapeSegment);
 
+    /// Takes the flush that the storage has just made, if any. Returns the latest flush that has ended since the last call, with the time
+    /// that it took in wall microseconds. If the bytes go to another thread, that is later, and the host runs a turn then.
+    fn end_of_flush(&mut self, made: Option<(WriteId, u64)>) -> Option<(WriteId, u64)> {
+        made
+    }
+
     /// Returns the functions for the whole state of a node. Called only for a boot with a state, and for [`ToNode::Describe`].
     fn whole_state(&self) -> WholeState {
         WholeState::LINKED
@@ -248,9 +254,10 @@ impl<P: Platform> RunLoop<P> {
             self.pending_flush.request(write, self.platform.wall_ms());
         }
         let platform = &self.platform;
-        self.synced = self
+        let made = self
             .pending_flush
             .flush(&mut self.disk, &mut self.messages, || platform.wall_ms())?;
+        self.synced = self.platform.end_of_flush(made);
         if !marker_waits {
             self.outbox.clear();
         }

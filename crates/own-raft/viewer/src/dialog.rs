@@ -6,6 +6,7 @@ mod dom;
 mod frame;
 mod patterns;
 mod quotes;
+mod saving;
 mod timeline;
 
 use std::cell::RefCell;
@@ -15,7 +16,7 @@ use readers::{Files, PATTERNS_ENDING};
 use translation::link::{LENGTH_WITHOUT_WARNING, Link, Target};
 use translation::{Catalogue, Translator};
 use wasm_bindgen::prelude::*;
-use web_sys::{Blob, Element, Event, HtmlDialogElement, HtmlElement, HtmlInputElement, MessageEvent, Url, Worker};
+use web_sys::{Blob, Element, Event, HtmlDialogElement, HtmlElement, HtmlInputElement, MessageEvent, Worker};
 
 use crate::protocol::{Gesture, Report, Request, Response, Rule, Side};
 use action::Action;
@@ -37,6 +38,8 @@ struct Opened {
 struct State {
     /// Starts a Worker of the site, given the name of its script and its own name.
     start_worker: Option<Function>,
+    /// Packs the page into one file: see `www/save-page.js`.
+    pack_page: Option<Function>,
     shown: Option<(Worker, Opened)>,
     reading: Option<(Worker, Opened)>,
     /// The numbers of these two readings. A Worker that was ended can still have messages on their way.
@@ -54,7 +57,7 @@ thread_local! {
 /// Creates the dialog. `catalogue` has the texts of the page's language, or none for English.
 #[wasm_bindgen]
 #[allow(unreachable_pub, reason = "JavaScript calls it")]
-pub fn create_dialog(start_worker: Function, catalogue: &str) {
+pub fn create_dialog(start_worker: Function, pack_page: Function, catalogue: &str) {
     console_error_panic_hook::set_once();
     dom::TRANSLATOR.set(
         Catalogue::parse(catalogue)
@@ -63,7 +66,7 @@ pub fn create_dialog(start_worker: Function, catalogue: &str) {
             .map(Translator::new)
             .unwrap_or_default(),
     );
-    STATE.with_borrow_mut(|state| state.start_worker = Some(start_worker));
+    STATE.with_borrow_mut(|state| (state.start_worker, state.pack_page) = (Some(start_worker), Some(pack_page)));
     let dialog = frame::create(send).on("click", |event: Event| {
         let control = event
             .target()
@@ -287,6 +290,10 @@ fn receive(number: u32, response: Response) {
             false,
         ),
         Response::Link(base64) => show_link(base64),
+        Response::Page(base64) => {
+            let pack = STATE.with_borrow(|state| state.pack_page.clone());
+            pack.into_iter().for_each(|pack| saving::save_page(&pack, &base64));
+        }
         Response::Progress(_) | Response::Failed(_) => {}
     }
 }
@@ -388,7 +395,7 @@ fn show_link(base64: Option<String>) {
     let Some(base64) = base64 else {
         part(".link-line span")
             .cleared()
-            .say("These files are too large for a link. Send the files themselves.");
+            .say("These files are too large for a link. Save them as a page instead.");
         return part(".link-line button:last-child").focus();
     };
     let page = window().location().href().unwrap_or_default();
@@ -436,11 +443,7 @@ fn forget_link() {
 
 fn save_patterns() -> Result<(), JsValue> {
     let blob = Blob::new_with_str_sequence(&Array::of1(&part(".pattern-text").value().into()))?;
-    let link = el("a")
-        .attr("href", &Url::create_object_url_with_blob(&blob)?)
-        .attr("download", &format!("my-raft{PATTERNS_ENDING}"));
-    click(&link);
-    Ok(())
+    saving::download(&format!("my-raft{PATTERNS_ENDING}"), &blob)
 }
 
 fn click(element: &El) {
@@ -481,7 +484,7 @@ fn act(action: Action) {
         Action::AskLink => {
             let lines = STATE.with_borrow(|state| state.lines);
             let warning = format!(
-                "The link will contain all {lines} lines of these files, with any names and secrets in them. Everyone who gets it can read them."
+                "A link or a page contains all {lines} lines of these files, with any names and secrets in them. Everyone who gets it can read them."
             );
             part(".link-line").shown(true);
             part(".link-line span").cleared().say(&warning);

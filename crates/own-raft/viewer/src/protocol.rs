@@ -28,6 +28,8 @@ pub enum Request {
     Confirm,
     /// Asks for the Base64 characters of a link.
     Link,
+    /// Asks for the files that go into a saved page.
+    Page,
 }
 
 /// A change of a timeline. Positions and distances are in pixels.
@@ -81,6 +83,8 @@ pub enum Response {
     Patterns(Option<String>),
     /// The Base64 characters of a link, or `None` if the files are too large for one.
     Link(Option<String>),
+    /// The files for a saved page, in Base64.
+    Page(String),
 }
 
 /// The answers about the chosen run.

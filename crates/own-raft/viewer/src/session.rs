@@ -1,5 +1,7 @@
 //! The files that a person has opened, with their runs and timelines. It needs no browser.
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use observed::{Judgement, Line, Verdict};
 use readers::{Doubt, Files, Patterns, Problem, Reading};
 
@@ -216,6 +218,10 @@ impl Session {
             Request::Link => {
                 let bundle = self.files.bundle(patterns.map(Patterns::text));
                 self.responses.push(Response::Link(link::base64_of(&bundle)));
+            }
+            Request::Page => {
+                let bundle = self.files.bundle(patterns.map(Patterns::text));
+                self.responses.push(Response::Page(URL_SAFE_NO_PAD.encode(bundle)));
             }
         }
     }

@@ -173,7 +173,6 @@ async fn running(State(context): State<Arc<Context>>) -> Json<Vec<u8>> {
 
 /// Refuses requests from other sites, and requests to another host name: a hostile site can give its own name to this address.
 async fn only_this_page(State(port): State<u16>, request: Request, next: Next) -> Response {
-    let names = ["127.0.0.1", "localhost"].map(|name| format!("{name}:{port}"));
     let header_text = |headers: &HeaderMap, name| {
         headers
             .get(name)
@@ -181,11 +180,17 @@ async fn only_this_page(State(port): State<u16>, request: Request, next: Next) -
     };
     let host = header_text(request.headers(), header::HOST).unwrap_or_default();
     let origin = header_text(request.headers(), header::ORIGIN);
-    if !names.contains(&host) || origin.is_some_and(|origin| origin != format!("http://{host}")) {
+    if !is_own_host(&host, port) || origin.is_some_and(|origin| origin != format!("http://{host}")) {
         let why = format!("open this page as http://127.0.0.1:{port}/ on the machine that serves it\n");
         return (StatusCode::FORBIDDEN, why).into_response();
     }
     next.run(request).await
+}
+
+/// Reports whether the header `Host` names this server. Browsers leave out the port 80.
+fn is_own_host(host: &str, port: u16) -> bool {
+    let (name, named_port) = host.split_once(':').unwrap_or((host, "80"));
+    ["127.0.0.1", "localhost"].contains(&name) && named_port == port.to_string()
 }
 
 /// Returns the page. Redirects first to an address with the settings of the cluster.
@@ -266,6 +271,26 @@ impl Context {
             (Nodes::Remote(start), Some(node), true) => remote::attach(&self.config, &node, Some(start), socket).await,
             (_, Some(node), _) => remote::attach(&self.config, &node, None, socket).await,
             (_, None, _) => close(socket, "it is not a member").await,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_own_host;
+
+    #[test]
+    fn only_port_80_may_be_left_out_of_the_host() {
+        for (host, port) in [("localhost", 80), ("127.0.0.1:80", 80), ("localhost:8080", 8080)] {
+            assert!(is_own_host(host, port), "{host}");
+        }
+        for (host, port) in [
+            ("localhost", 8080),
+            ("localhost:8080", 80),
+            ("ftqueue.test", 80),
+            ("", 80),
+        ] {
+            assert!(!is_own_host(host, port), "{host}");
         }
     }
 }

@@ -9,6 +9,7 @@ use axum::Router;
 use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+pub use site_file::{Inside, Packed};
 use tower_http::services::ServeDir;
 
 /// The document that a browser asks for first.
@@ -58,6 +59,18 @@ impl SiteFiles {
                 String::from_utf8(bytes).map_err(|error| format!("{INDEX}: {error}"))
             }
         }
+    }
+
+    /// Returns the page as one HTML file.
+    ///
+    /// # Errors
+    /// One of its files is missing.
+    pub fn as_one_file(&self, inside: Inside) -> Result<Packed, String> {
+        let read = |path: &str| match self {
+            SiteFiles::Folder(folder) => fs::read(folder.join(path)).ok(),
+            SiteFiles::Memory(files) => files.get(path).cloned(),
+        };
+        site_file::pack(&read, inside)
     }
 
     /// Answers all requests for which the router has no route of its own.

@@ -11,8 +11,12 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
+use site::saved;
 use site_release::weight::{Stage, Weight};
 use site_release::{shrink, split};
+
+/// The most bytes of the site as one file, which people send by mail.
+const FILE_BYTES_MAX: u64 = 7_000_000;
 
 fn main() -> Result<ExitCode> {
     let arguments: Vec<String> = env::args().skip(1).collect();
@@ -25,6 +29,12 @@ fn main() -> Result<ExitCode> {
         ["weigh", folder] => {
             let weight = Weight::of(Path::new(folder), Stage::Everything)?;
             append_figures(&weight)?;
+            let bytes = Path::new(folder).join(saved::FILE).metadata()?.len();
+            println!("as one file: {} of {} kB", bytes / 1000, FILE_BYTES_MAX / 1000);
+            if bytes > FILE_BYTES_MAX {
+                eprintln!("error: {} is over its budget", saved::FILE);
+                return Ok(ExitCode::FAILURE);
+            }
             return Ok(check_budgets(&weight));
         }
         ["check-budgets", folder] => {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-use site::{excerpts, files};
+use site::{excerpts, files, layout, saved};
 
 /// How far a first visit has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,8 +35,15 @@ impl Stage {
     /// Returns the stage that first needs a file, by its path within a build.
     fn of(name: &str) -> Stage {
         let begins = |beginnings: &[&str]| beginnings.iter().any(|beginning| name.starts_with(beginning));
-        if begins(&["recorder", "split_recorder", "split_questions", "questions", "viewer"])
-            || name.ends_with("viewer.txt")
+        if begins(&[
+            "recorder",
+            "split_recorder",
+            "split_questions",
+            "questions",
+            "viewer",
+            "save",
+            "disk-keeper",
+        ]) || name.ends_with("viewer.txt")
             || name.ends_with("lessons.json")
             || name == excerpts::FILE
         {
@@ -81,6 +88,8 @@ impl Weight {
     /// Compresses the files that a visitor loads up to the stage `last`, as a host would.
     pub fn of(site: &Path, last: Stage) -> Result<Weight> {
         let mut names = files::list(site)?;
+        // A visit loads neither of these.
+        names.retain(|path| ![saved::FILE, layout::PREVIEW].iter().any(|name| path.ends_with(name)));
         names.retain(|path| Stage::of(&within_build(path).display().to_string()) <= last);
         let weigh = |path: &Path| -> Result<File> {
             let bytes = fs::read(site.join(path)).with_context(|| format!("{} cannot be read", path.display()))?;

@@ -21,6 +21,11 @@ pub fn list(folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(files)
 }
 
+/// Returns a path of the site with slashes, as in its address.
+pub(crate) fn slashed(path: &Path) -> String {
+    path.to_string_lossy().replace('\\', "/")
+}
+
 /// Copies a file, and creates the folders above it.
 ///
 /// # Errors

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 
 use crate::compile::GLUE_GUARD;
-use crate::files::{copy, list, read, remove, write};
+use crate::files::{copy, list, read, remove, slashed, write};
 use crate::workspace::Workspace;
-use crate::{bundles, excerpts, policy};
+use crate::{bundles, excerpts, policy, saved};
 
 /// The people that the site is made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +27,9 @@ const PIECES: &str = "build-";
 
 /// Files that keep their address in every build: the document, and the icons that a browser shows outside the page.
 const STAYS: [&str; 2] = ["index.html", "icons"];
+
+/// The picture beside a link to the site.
+pub const PREVIEW: &str = "preview.png";
 
 /// The first script of the document. The browser reads no further until it has run.
 const START: &str = r#"<script src="start.js"></script>"#;
@@ -65,12 +68,17 @@ pub fn lay_out(www: &Path, audience: Audience, out: &Path) -> Result<()> {
             write(&out.join(&path), &squeezed(&read(&www.join(&path))?))?;
         } else if path.starts_with("texts") && is_for_visitors {
             write(&out.join(&path), &without_notes(&read(&www.join(&path))?))?;
-        } else if !SOURCES.iter().any(|source| path == Path::new(source)) {
+        } else if !SOURCES
+            .iter()
+            .chain(&saved::SOURCES)
+            .any(|source| path == Path::new(source))
+        {
             copy(&www.join(&path), &out.join(&path))?;
         }
     }
     bundles::write_lessons(www, out)?;
     write(&out.join(excerpts::FILE), &excerpts::cut_all(www)?)?;
+    saved::prepare(www, &without_comments(&read(&www.join(saved::SOURCES[1]))?), out)?;
     match audience {
         Audience::Developer => {
             name_build(out)?;
@@ -102,6 +110,24 @@ pub fn publish(site: &Path, out: &Path) -> Result<()> {
     list(site)?
         .iter()
         .try_for_each(|path| copy(&site.join(path), &out.join(path)))
+}
+
+/// Tells a published site its address, and gives it the picture that chat apps show beside a link. They accept only a whole address for it.
+///
+/// # Errors
+/// The address is not one of the web, or a file cannot be read or written.
+pub fn add_preview(site: &Path, address: &str, picture: &Path) -> Result<()> {
+    let is_plain = |letter: char| letter.is_ascii_graphic() && !"\"<>&?#".contains(letter);
+    if !["https://", "http://"].iter().any(|start| address.starts_with(start)) || !address.chars().all(is_plain) {
+        bail!("{address} is not the address of a site: write it like https://example.org/ftqueue/");
+    }
+    copy(picture, &site.join(PREVIEW))?;
+    let (folder, index) = (address.trim_end_matches('/'), site.join("index.html"));
+    let elements = format!(
+        "<meta property=\"og:url\" content=\"{folder}/\">\n  <meta property=\"og:image\" content=\"{folder}/{PREVIEW}\">\n  \
+         <meta name=\"twitter:card\" content=\"summary_large_image\">\n</head>"
+    );
+    write(&index, &replaced(&read(&index)?, "</head>", &elements)?)
 }
 
 /// Writes the security policy and the build's name into the document, and returns the name. It is a hash of all files.
@@ -161,11 +187,6 @@ fn write_offline_script(www: &Path, out: &Path) -> Result<()> {
 /// Reports whether a file keeps its address in every build.
 fn stays(path: &Path) -> bool {
     STAYS.iter().any(|stays| path.starts_with(stays))
-}
-
-/// Returns a path of the site with slashes, as in its address.
-fn slashed(path: &Path) -> String {
-    path.to_string_lossy().replace('\\', "/")
 }
 
 /// Replaces a text that the document must contain exactly once.
@@ -284,6 +305,47 @@ mod tests {
                     .any(|path| path.ends_with("texts/de/page.txt"))
             );
         }
+    }
+
+    #[test]
+    fn a_saved_page_begins_with_a_policy_that_names_its_only_script() {
+        let folder = Folder::new("saved");
+        lay_out(
+            &Workspace::find().unwrap().root.join("www"),
+            Audience::Developer,
+            &folder.0,
+        )
+        .unwrap();
+        let head = read(&folder.0.join("saved-head.txt")).unwrap();
+        let inside = |tag: &str| head.split(&format!("{tag}>")).nth(1).unwrap().trim_end_matches("</");
+        let policy = policy::meta_of_saved_page(inside("script"), inside("style"));
+        assert!(head.find(&policy).unwrap() < head.find("<link").unwrap());
+        assert_eq!(head.matches("<script").count(), 1);
+        assert!(!inside("script").contains("<!--") && head.contains("class=\"page\" hidden"));
+        let names: Vec<String> = serde_json::from_str(&read(&folder.0.join("saved-files.json")).unwrap()).unwrap();
+        for name in ["saved-head.txt", "saved-files.json", "save-page.js", "recorder_bg.wasm"] {
+            assert!(names.iter().any(|listed| listed == name), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_published_site_names_its_picture_by_a_whole_address() {
+        let folder = Folder::new("preview");
+        let site = folder.site("site", "a");
+        for wrong in [
+            "example.org",
+            "https://example.org/\"><script>",
+            "https://example.org/?a",
+        ] {
+            assert!(add_preview(&site, wrong, &site.join("style.css")).is_err(), "{wrong}");
+        }
+        add_preview(&site, "https://example.org/raft", &site.join("style.css")).unwrap();
+        let html = read(&site.join("index.html")).unwrap();
+        assert!(
+            html.contains("og:image\" content=\"https://example.org/raft/preview.png\""),
+            "{html}"
+        );
+        assert!(site.join(PREVIEW).is_file());
     }
 
     #[test]

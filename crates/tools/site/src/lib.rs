@@ -1,7 +1,7 @@
 //! Builds the page: compiles it to WebAssembly and lays the site out.
 //!
-//! `cargo xtask` and the build script of `ftq` call [`make`]. The steps that need large libraries are in two other packages, so that they compile
-//! beside the page: `site-glue` binds a module to JavaScript, `site-release` makes it small for visitors.
+//! `cargo xtask` and the build script of `ftq` call [`make`]. The steps that need large libraries are in other packages, so that they compile
+//! beside the page: `site-glue` binds a module to JavaScript, `site-release` makes it small for visitors, and `site-file` packs the site into one file.
 
 mod bundles;
 pub mod compile;
@@ -9,6 +9,7 @@ pub mod excerpts;
 pub mod files;
 pub mod layout;
 pub mod policy;
+pub mod saved;
 pub mod tools;
 pub mod workspace;
 
@@ -21,13 +22,14 @@ use compile::{Binder, GlueProgram, Profile};
 use layout::Audience;
 use workspace::Workspace;
 
-/// Compiles the page and lays the site out in the target folder. Returns the site's folder.
+/// Compiles the page and lays the site out in the target folder, also as one file. Returns the site's folder.
 ///
 /// # Errors
 /// A compiler or tool fails, or the disk does.
 pub fn make(workspace: &Workspace, profile: Profile, audience: Audience) -> Result<PathBuf> {
     let site = empty_folder(workspace, audience)?;
     make_in(workspace, profile, audience, &GlueProgram::new(workspace), &site)?;
+    saved::add_file(workspace, &site)?;
     Ok(site)
 }
 

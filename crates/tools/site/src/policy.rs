@@ -5,6 +5,10 @@
 
 use std::fmt::Write as _;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use sha2::{Digest, Sha256};
+
 /// Returns the Content Security Policy.
 ///
 /// Everything must come from the site itself. The browser runs no inline script and no code from text. Text can become
@@ -40,21 +44,33 @@ pub fn headers() -> [(&'static str, String); 2] {
 /// The file also tells browsers that the files in the folder `pieces` never change. `pieces` is the folder of one
 /// build.
 pub fn headers_file(pieces: &str) -> String {
-    let mut text = String::from("/*\n");
-    for (name, value) in headers() {
-        let _ = writeln!(text, "  {name}: {value}");
+    let mut text = String::new();
+    // The site as one file has a policy of its own, and would not start under this one.
+    for path in ["/", "/index.html", "/sw.js", &format!("/{pieces}/*")] {
+        let _ = writeln!(text, "{path}");
+        for (name, value) in headers() {
+            let _ = writeln!(text, "  {name}: {value}");
+        }
     }
-    let _ = writeln!(
-        text,
-        "/{pieces}/*\n  cache-control: public, max-age=31536000, immutable"
-    );
-    text
+    text + "  cache-control: public, max-age=31536000, immutable\n"
 }
 
 /// Returns the `meta` element with the policy. In the document, it applies on hosts that cannot send headers, too.
 pub fn meta() -> String {
-    format!(
-        "<meta http-equiv=\"Content-Security-Policy\" content=\"{}\">",
-        content_security_policy()
-    )
+    meta_of(&content_security_policy())
+}
+
+/// Returns the `meta` element with the policy of a saved page, which has this one script and this one style sheet in its document.
+///
+/// It allows no request at all. Other scripts and styles can only be blobs, which nothing but that script can make.
+pub(crate) fn meta_of_saved_page(script: &str, style: &str) -> String {
+    let [script, style] = [script, style].map(|text| STANDARD.encode(Sha256::digest(text)));
+    meta_of(&format!(
+        "default-src 'none'; script-src 'sha256-{script}' blob: 'wasm-unsafe-eval'; worker-src blob:; style-src 'sha256-{style}' blob:; \
+         img-src data:; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types ftqueue saved"
+    ))
+}
+
+fn meta_of(policy: &str) -> String {
+    format!("<meta http-equiv=\"Content-Security-Policy\" content=\"{policy}\">")
 }

@@ -56,6 +56,7 @@ pub fn figures(workspace: &Workspace, ftq: &Path, file: &Path) -> Result<()> {
     let variables = variables.map(|(name, path)| (name, path.display().to_string()));
     for tests in [
         "bench::first_leader",
+        "bench::one_file",
         "bench::links_to_episodes",
         "bench::idle",
         "bench::slow_motion",
@@ -82,7 +83,7 @@ pub fn pictures(workspace: &Workspace) -> Result<()> {
     measure(workspace, Engine::Chromium, &site, "pictures::", &[folder])
 }
 
-/// Films an election, a look inside and a lost item in real runs, and writes the moving picture of the README.
+/// Films a push, an election and a changed line in real runs, and writes the moving picture of the README.
 pub fn film(workspace: &Workspace) -> Result<()> {
     const FILM: &str = "docs/film.gif";
     const BYTES_MAX: u64 = 1_000_000;

@@ -58,6 +58,7 @@ const PATHS: &[(&str, &[Group])] = &[
     ("crates/simulator", NODE),
     ("crates/tools/crash-vfs", &[Sweeps]),
     ("crates/tools/site", SITE),
+    ("crates/tools/site-file", SITE),
     ("crates/tools/site-glue", SITE),
     ("crates/tools/site-release", SITE),
     ("deny.toml", &[Package]),

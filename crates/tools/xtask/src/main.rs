@@ -71,7 +71,7 @@ enum Task {
     /// The image contains only the page and a static `ftq`. Docker builds it without a registry.
     #[command(verbatim_doc_comment)]
     Image(Image),
-    /// Makes an archive and a Debian package with a static `ftq`, and a zip file of the site
+    /// Makes an archive and a Debian package with a static `ftq`, a zip file of the site, and the site as one HTML file
     Package,
     /// Builds the page without serving it, for `trunk serve` or another server
     Build(Build),
@@ -151,7 +151,7 @@ enum Task {
     Bench,
     /// Takes pictures of the page in each mode, theme and size, into target/pictures
     Pictures,
-    /// Films a crash, a look inside and a lost item, as the moving picture of the README; needs FFmpeg
+    /// Films a push, a crash and a changed line, as the moving picture of the README; needs FFmpeg
     Film,
     /// Runs a cluster under load and faults for long, in a browser or as server processes
     ///
@@ -216,6 +216,9 @@ struct Dist {
     /// Adds the folder `licenses`, which a public site needs; installs cargo-deny if it is missing
     #[arg(long)]
     licenses: bool,
+    /// The address at which the site will be, such as <https://example.org/ftqueue/>; links to it then have a preview picture
+    #[arg(long, value_name = "URL")]
+    address: Option<String>,
     /// Succeeds even if the site exceeds its size budget
     #[arg(long)]
     ignore_budget: bool,
@@ -394,7 +397,8 @@ fn serve(task: &Serve) -> Result<ExitCode> {
         eprintln!("built in {:.1} s", seconds());
         show(Hosted::at_root(site));
     } else {
-        site::make_page_first(&Workspace::find()?, |site| {
+        let workspace = Workspace::find()?;
+        site::make_page_first(&workspace, |site| {
             eprintln!(
                 "the page runs after {:.1} s; its timeline follows when the recorder is compiled",
                 seconds()
@@ -405,6 +409,7 @@ fn serve(task: &Serve) -> Result<ExitCode> {
             });
         })?;
         server.finish();
+        site::saved::add_file(&workspace, &layout::folder(&workspace, Audience::Developer))?;
         eprintln!("built in {:.1} s; the page is at {address}", seconds());
     }
     eprintln!("press Ctrl-C to stop the server");
@@ -415,6 +420,10 @@ fn dist(task: &Dist) -> Result<ExitCode> {
     let workspace = Workspace::find()?;
     let site = site::make(&workspace, Profile::Release, Audience::Visitors)?;
     layout::publish(&site, &task.out)?;
+    if let Some(address) = &task.address {
+        let picture = workspace.root.join("docs/learn/pictures").join(layout::PREVIEW);
+        layout::add_preview(&task.out, address, &picture)?;
+    }
     let is_within_budget = release_tool(&workspace)?
         .arg("weigh")
         .arg(&task.out)
@@ -423,7 +432,11 @@ fn dist(task: &Dist) -> Result<ExitCode> {
     if task.licenses {
         package::licences::write(&workspace, &task.out.join("licenses"))?;
     }
-    println!("the site is in {}", task.out.display());
+    println!(
+        "the site is in {}, and all of it in one file: {}",
+        task.out.display(),
+        site::saved::FILE
+    );
     Ok(if is_within_budget || task.ignore_budget {
         ExitCode::SUCCESS
     } else {
@@ -439,7 +452,7 @@ fn make_packages() -> Result<ExitCode> {
     let site = site::make(&workspace, Profile::Release, Audience::Visitors)?;
     let program = static_program::compile(&workspace, Program::Release, &site)?;
     let packages = package::make(&workspace, &program, &site)?;
-    for package in [packages.archive, packages.debian, packages.site] {
+    for package in [packages.archive, packages.debian, packages.site, packages.page] {
         println!("{}", package.display());
     }
     eprintln!("to install the archive: mkdir -p ~/.local && tar -xf FILE --strip-components=1 -C ~/.local");

@@ -1,4 +1,4 @@
-//! Builds the packages for machines without Rust: an archive for any Linux, a Debian package, and a zip file of the site.
+//! Builds the packages for machines without Rust: an archive for any Linux, a Debian package, a zip file of the site, and the site as one file.
 //!
 //! The first two have the same tree (`bin`, `share`). The archive is unpacked into `~/.local` or `/usr/local`; the package into `/usr`.
 
@@ -40,6 +40,8 @@ pub struct Packages {
     pub debian: PathBuf,
     /// `ftq-VERSION-site.zip`.
     pub site: PathBuf,
+    /// `ftqueue.html`.
+    pub page: PathBuf,
 }
 
 /// The maintainer and the time of the packages.
@@ -90,7 +92,10 @@ pub fn make(workspace: &Workspace, program: &Path, site: &Path) -> Result<Packag
         write(&path, &output(Command::new(program).args(arguments))?)?;
     }
     licences::write(workspace, &tree.join(DOC))?;
+    let page = folder.join(site::saved::FILE);
+    copy(&site.join(site::saved::FILE), &page)?;
     Ok(Packages {
+        page,
         archive: archive(&tree, &origin)?,
         debian: debian::make(&tree, &origin, &folder)?,
         site: zip_site(site, &tree.join(DOC), &folder)?,
@@ -190,7 +195,11 @@ pub fn check(packages: &Packages, into: &Path) -> Result<()> {
         }
     }
     let zipped = output(Command::new("zip").arg("--show-files").arg(&packages.site))?;
-    for file in ["index.html", &format!("licenses/{}", licences::THIRD_PARTY)] {
+    for file in [
+        "index.html",
+        site::saved::FILE,
+        &format!("licenses/{}", licences::THIRD_PARTY),
+    ] {
         if !zipped.contains(&format!("-site/{file}\n")) {
             bail!("the zip file of the site has no {file}");
         }

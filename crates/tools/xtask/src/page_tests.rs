@@ -28,6 +28,7 @@ pub const JOURNEYS: &[&str] = &[
     "reload::a_branch_is_here_after_a_reload_with_the_run_that_it_leaves",
     "rollback::the_cluster_is_rolled_back_and_goes_on",
     "rules::real_workers_without_a_rule_violate_a_guarantee_and_the_page_names_the_rule",
+    "saved_page::a_saved_page_takes_the_tour_in_a_fresh_profile_without_a_network",
     "saving::runs_are_saved_opened_and_exported",
     "slow_motion::a_first_visit_by_mouse",
     "small_screens::the_page_is_usable_in_low_and_narrow_windows",
@@ -62,6 +63,11 @@ pub const IN_FIREFOX: &[&str] = &[
     "policy::nothing_that_the_page_does_is_against_its_policy",
     "promises::when_the_recorder_stops_who_asked_it_and_who_asks_is_told",
     "rollback::a_tab_that_closes_in_the_middle_leaves_one_epoch_or_the_other",
+    "saved_page::a_file_saves_its_episode_its_lesson_and_its_comparison_again",
+    "saved_page::a_file_that_is_cut_off_or_damaged_says_so",
+    "saved_page::over_plain_http_only_a_wipe_or_a_reload_erases_a_disk",
+    "saved_page::the_page_starts_in_a_frame_with_only_allow_scripts",
+    "saved_page::what_a_person_wrote_stays_text_in_a_file_with_logs",
     "site::a_sub_path_and_then_no_network",
     "site::without_private_files_the_logs_are_in_memory_and_the_page_says_so",
     "simple_layout::each_panel_unfolds_by_itself_and_a_long_log_can_be_read_to_its_beginning",
@@ -80,7 +86,10 @@ pub const IN_FIREFOX: &[&str] = &[
 ];
 
 /// The tests that run in WebKitGTK.
-pub const IN_WEBKIT: &[&str] = &["engines::a_visit"];
+pub const IN_WEBKIT: &[&str] = &[
+    "engines::a_visit",
+    "saved_page::a_file_saves_its_episode_its_lesson_and_its_comparison_again",
+];
 
 /// The test of an installed `ftq`.
 pub const INSTALLED: &str = "installed::an_installed_program_shows_a_leader";

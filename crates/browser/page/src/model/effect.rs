@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use node::Epoch;
 use node::batch::Batch;
 use node::clock::ClockSetting;
 use node::protocol::{Boot, ToNode};
@@ -93,6 +94,10 @@ pub enum Effect {
         /// The browser's reason.
         why: String,
     },
+    /// Gives the tab the logs of a new epoch to keep. It also keeps those of the epoch before.
+    KeepLogs(Epoch, Vec<(NodeId, Vec<u8>)>),
+    /// Deletes a log that the tab keeps.
+    WipeKeptLog(Epoch, NodeId),
     /// Shows a notice if the host has a newer build of the page.
     CheckForNewBuild,
     /// Says a sentence to screen readers.

@@ -12,7 +12,7 @@ pub struct Home {
     pub slot: u32,
     /// The name and the number of nodes of the cluster that the address names, if it was started from another person's run.
     pub beside: Option<(String, usize)>,
-    /// Why the cluster keeps its logs in memory, if it does.
+    /// Why the tab keeps the cluster's logs in its memory, if it does. They then last until a reload.
     pub in_memory: Option<String>,
     /// The current epoch of the cluster.
     pub epoch: Epoch,

@@ -145,7 +145,10 @@ impl Model {
         self.fleet.wipes.push((id, None));
         match self.log_directory() {
             Some(directory) => self.later_effect(LaterEffect::Wipe { directory, id }),
-            None => self.wiped(id, Ok(())),
+            None => {
+                self.effect(Effect::WipeKeptLog(self.home.epoch, id));
+                self.wiped(id, Ok(()));
+            }
         }
     }
 
@@ -168,8 +171,8 @@ impl Model {
 
     /// Handles a node that got no files from the browser. `has_log_files` says whether any node has one with data.
     ///
-    /// If no node has ever had a log, the whole cluster moves to memory. Otherwise this node fails: one member that forgets its votes
-    /// could break the guarantees of all.
+    /// If no node has ever had a log, the tab keeps the logs of all. Otherwise this node fails: one member that forgets its votes at a
+    /// reload could break the guarantees of all.
     pub(super) fn decide_about_memory(&mut self, id: NodeId, boot: u32, why: String, has_log_files: bool) {
         if !self.fleet.is_running(id) || self.fleet.boot_number(id) != boot {
             // Another node has already caused the move to memory.
@@ -194,7 +197,9 @@ impl Model {
     /// Deletes all files of the cluster, and reloads the page.
     pub(super) fn start_over(&mut self) {
         let Some(root) = self.home.root(self.founders()) else {
-            return;
+            // The tab keeps the logs only until it loads the page again.
+            let (cluster, down, states) = (String::new(), Vec::new(), None);
+            return self.later_effect(LaterEffect::OpenCluster { cluster, down, states });
         };
         // The recorder and the nodes have files open.
         self.end_recorder("the cluster is being deleted");

@@ -14,7 +14,7 @@ use story::journal::{Author, ToldAct};
 use story::recovery::has_nothing_to_decide;
 
 use super::Model;
-use super::effect::LaterEffect;
+use super::effect::{Effect, LaterEffect};
 use crate::state::stage::live_story::{Restart, StoryInput};
 
 /// The pause between two requests for a recovery, in wall milliseconds. The recorder may not know the latest starts at the first.
@@ -98,11 +98,22 @@ impl Model {
     }
 
     /// Starts the Workers from the rebuilt states. Nodes that were down at that instant stay down.
-    pub(super) fn resume(&mut self, at: Instant, epoch: Epoch, nodes: Vec<Resumed>) {
+    pub(super) fn resume(&mut self, at: Instant, epoch: Epoch, mut nodes: Vec<Resumed>) {
         let reason = self.rollback.stopped.take().map(|stopped| stopped.reason);
         self.rollback.resumes.clear();
         self.rollback.awaited.clear();
         self.home.epoch = epoch;
+        // Without files, the recorder sends the new logs along. An undo has none: it returns to the logs of the epoch before.
+        let new_log = |node: &mut Resumed| Some((node.id, node.from.as_mut()?.file.take()?));
+        let logs = Vec::from_iter(
+            nodes
+                .iter_mut()
+                .filter(|_| self.home.in_memory.is_some())
+                .filter_map(new_log),
+        );
+        if !logs.is_empty() {
+            self.effect(Effect::KeepLogs(epoch, logs));
+        }
         self.set_time(at);
         self.note(StoryInput::Resumed(reason.unwrap_or(Restart::Rollback)));
         self.set_node_count(nodes.len());

@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use super::browser::{self, announcer, builds};
 use super::host::{self, model};
-use super::nodes::{cluster_slot, workers};
+use super::nodes::{cluster_slot, keeper, workers};
 use super::signals::{count, signals};
 use super::{frames, recorder};
 use crate::model::{Changes, Effect, Input, LaterEffect, Output, Picture};
@@ -59,6 +59,8 @@ pub(crate) fn carry_out(output: Output) {
                 let found = has_log_files().await;
                 host::input(Input::LookedForLogs { id, boot, why, found });
             }),
+            Effect::KeepLogs(epoch, logs) => keeper::begin(epoch, &logs),
+            Effect::WipeKeptLog(epoch, id) => keeper::wipe(epoch, id),
             Effect::CheckForNewBuild => check_for_new_build(),
             Effect::Announce(sentence) => announcer::announce(&sentence),
             Effect::AnnounceCommit(to) => announcer::announce_commit(to),

@@ -17,6 +17,7 @@ pub(crate) mod learn;
 pub(crate) mod nodes;
 pub(crate) mod recorder;
 pub(crate) mod replies;
+pub(crate) mod saved_page;
 pub(crate) mod script_api;
 mod script_values;
 mod searchers;

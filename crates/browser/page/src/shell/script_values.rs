@@ -75,7 +75,7 @@ fn or_null<T>(value: Option<T>, plain: impl Fn(T) -> JsValue) -> JsValue {
 pub(super) fn cluster_object(model: &Model, cluster: &Cluster) -> JsValue {
     let moment = cluster.moment.as_ref();
     let at = moment.map_or(model.now(), |moment| moment.at);
-    let is_in_memory = |node: &Node| matches!(node.storage, Some(Storage::Memory { .. }));
+    let is_in_memory = |node: &Node| matches!(node.storage, Some(Storage::Memory { .. } | Storage::Tab { .. }));
     let storage = if cluster.nodes().any(is_in_memory) {
         "memory"
     } else if cluster.are_processes() {

@@ -65,6 +65,11 @@ pub(crate) fn link_to(target: Target<'_>) -> Link {
     Link::new(&browser::window().location().href().unwrap_or_default(), target)
 }
 
+/// Reports whether other people cannot open the links of this page.
+pub(crate) fn are_links_local() -> bool {
+    translation::link::is_local(&browser::window().location().href().unwrap_or_default())
+}
+
 /// Copies a link, or has the person copy it.
 pub(crate) fn copy_link(link: Link) {
     let hash = browser::window().location().hash().unwrap_or_default();

@@ -6,6 +6,7 @@ mod votes;
 use leptos::prelude::*;
 use page_protocol::{LogCell, LogsReport, LogsRun, Question, Request};
 use translation::link::{Link, Target};
+use translation::saved_page::BEING_SAVED;
 use wasm_bindgen_futures::JsFuture;
 
 use super::common::widgets::{self, Flag, Text, act};
@@ -17,6 +18,7 @@ use crate::shell::given_logs::{linked_in_address, stored};
 use crate::shell::host::{model, send};
 use crate::shell::learn::learning::learning;
 use crate::shell::replies::ask_recorder;
+use crate::shell::saved_page;
 use crate::shell::sharing::link_to;
 use crate::shell::signals::signals;
 
@@ -143,6 +145,12 @@ fn copy_link() {
     });
 }
 
+fn save_page() {
+    let Some(link) = untrack(link) else { return };
+    outcome().set(BEING_SAVED.to_owned());
+    browser::spawn(async move { outcome().set(saved_page::save(link.ending()).await) });
+}
+
 /// The dialog.
 #[component]
 pub(super) fn GivenLogsDialog() -> impl IntoView {
@@ -198,6 +206,7 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
             <div class="dialog-buttons">
                 <input readonly aria-label="Link to these logs" prop:value=|| link().filter(|_| !is_outdated()).unwrap_or_default().address />
                 <button disabled=unless(|_| !is_outdated()) on:click=act(copy_link)>"Copy link"</button>
+                <button data-do="save-logs" disabled=unless(|_| !is_outdated()) on:click=act(save_page)>"Save as a page"</button>
                 <span role="status" class:silent=|| outcome().read().is_empty()>{|| outcome().get()}</span>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
                 <button data-do="run-logs" disabled=unless(can_run) on:click=act(|| run(LogsRun::Start(None)))>"Run it"</button>

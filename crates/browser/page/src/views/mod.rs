@@ -19,6 +19,7 @@ pub(crate) mod learn;
 pub(crate) mod queue;
 pub(crate) mod ring;
 pub(crate) mod rules;
+mod save_page;
 pub(crate) mod settings;
 pub(crate) mod share;
 mod stage;

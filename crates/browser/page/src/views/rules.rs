@@ -1,6 +1,6 @@
 //! The button that opens the sheet *Rules*, and the label and the notice of a run that does not follow Raft.
 
-mod change_verdict;
+pub(crate) mod change_verdict;
 pub(crate) mod guarantees;
 mod line_row;
 pub(crate) mod open;

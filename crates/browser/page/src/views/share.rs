@@ -42,9 +42,19 @@ pub(crate) fn Share() -> impl IntoView {
             ["#files", "#files details"].into_iter().for_each(menu::close_list);
         }
     });
+    let way = |name: &'static str, label: &'static str, opener: fn(QuestionViews) -> fn()| {
+        view! { <button data-do=name aria-haspopup="dialog" on:click=act(move || open_dialog(opener))>{label}</button> }
+    };
+    let mut ways = [
+        way("copy-link", "Copy link", |views| views.copy_link),
+        way("save-page", "Save as a page", |views| views.save_page),
+    ];
+    if sharing::are_links_local() {
+        ways.reverse();
+    }
     view! {
         <details class="files" id="files"><summary>"Share"</summary><div class="files-menu" on:click=chosen>
-            <button data-do="copy-link" aria-haspopup="dialog" on:click=act(|| open_dialog(|views| views.copy_link))>"Copy link"</button>
+            {Vec::from(ways)}
             <button data-do="picture" aria-haspopup="dialog" on:click=act(|| open_dialog(|views| views.open_picture))>"Picture"</button>
             <RequestButton name="make file".to_owned() label="Save run" does=Request::Export(ExportKind::File) />
             <details><summary data-do="share-more">"More"</summary><div>

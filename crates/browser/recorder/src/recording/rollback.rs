@@ -277,7 +277,7 @@ impl Recording {
                 });
             }
             None => {
-                // Without files, each Worker gets its log when it starts.
+                // Without files, the page gets the logs, and has them kept in the tab.
                 if let Some(transition) = &mut self.rollback.transition {
                     for (resumed, (_, log)) in transition.nodes.iter_mut().zip(logs) {
                         if let Some(from) = &mut resumed.from {
@@ -359,7 +359,7 @@ impl Recording {
         let nodes: Vec<NodeId> = transition.nodes.iter().map(|node| node.id).collect();
         self.start_new_live_run(&nodes, transition.from, transition.at, transition.recovery.is_some());
         if let Some(recovery) = transition.recovery {
-            self.finish_recovery(recovery, transition.at);
+            self.finish_recovery(recovery);
         } else {
             let down = transition.nodes.iter().filter(|node| !node.runs);
             down.for_each(|node| self.record_down_member(node.id, transition.at));

@@ -351,6 +351,6 @@ impl Telling<'_> {
 pub fn keeps_log(node: &Node) -> bool {
     matches!(
         node.storage,
-        Some(Storage::Opfs | Storage::Process { in_memory: false, .. })
+        Some(Storage::Opfs | Storage::Tab { .. } | Storage::Process { in_memory: false, .. })
     )
 }

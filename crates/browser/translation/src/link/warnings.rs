@@ -18,9 +18,9 @@ pub(super) fn of(target: Target<'_>, length: usize, reach: Reach) -> Vec<String>
     warnings.extend(place.map(str::to_owned));
     let advice = match target {
         _ if warnings.is_empty() => None,
-        Target::Passage(_) | Target::Run(_) => Some("Share ▸ Save run makes a file that you can send instead."),
-        Target::Lesson(_) | Target::RaftLogs(_) => Some("You can send a file instead."),
-        Target::TypedLogs(_) => Some("You can send the typed text instead."),
+        Target::Passage(_) | Target::Run(_) | Target::Lesson(_) | Target::RaftLogs(_) | Target::TypedLogs(_) => {
+            Some("“Save as a page” makes a file that you can send instead.")
+        }
         Target::LessonFrame(_) | Target::Frame(..) | Target::WholePage => None,
     };
     warnings.extend(advice.map(str::to_owned));

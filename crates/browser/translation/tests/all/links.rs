@@ -107,6 +107,6 @@ fn a_local_address_says_who_cannot_open_it() {
     assert_eq!(
         Link::new("file:///home/me/index.html", Target::Lesson("AB")).with_warnings("Copied."),
         "Copied. Other people cannot open it, because its address works only on this computer. \
-         You can send a file instead."
+         “Save as a page” makes a file that you can send instead."
     );
 }

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 28] = [
+const SHOWN: [&str; 29] = [
     "browser/translation/src/link/warnings.rs",
+    "browser/translation/src/saved_page.rs",
     "browser/page-protocol/src",
     "browser/page/src",
     "browser/story/src",
@@ -37,8 +38,9 @@ const SHOWN: [&str; 28] = [
     "simulator/sim/src/disk.rs",
 ];
 /// The same for the viewer, which has a catalogue of its own.
-const SHOWN_IN_VIEWER: [&str; 11] = [
+const SHOWN_IN_VIEWER: [&str; 12] = [
     "browser/translation/src/link/warnings.rs",
+    "browser/translation/src/saved_page.rs",
     "own-raft/tester/src/lab/contract.rs",
     "own-raft/tester/src/lab/entries.rs",
     "own-raft/tester/src/lab/findings.rs",

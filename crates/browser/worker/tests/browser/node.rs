@@ -287,6 +287,25 @@ async fn a_stopped_clock_prevents_elections() {
     node.leading().await;
 }
 
+#[wasm_bindgen_test]
+async fn without_files_a_flush_ends_only_when_the_keeper_has_answered() {
+    let node = NodeSlot::unbooted(1);
+    let answering = node.keeper.onmessage();
+    let counting = js_sys::Function::new_with_args("{ data }", "if (!data) this.held = (this.held ?? 0) + 1");
+    node.keeper.set_onmessage(Some(&counting));
+    node.send(&ToNode::Boot(Box::new(boot(1, 1, None))));
+    assert!(matches!(node.booted().await.0, Storage::Tab { .. }));
+    let has_voted =
+        |report: &node::protocol::Report| (report.status.term.0 > 1).then_some(report.status.durable_hard_state.term);
+    assert_eq!(node.reports("a second election", has_voted).await.0, 0);
+    assert!(!node.has_received(|message| matches!(message, FromNode::Leading { .. }).then_some(())));
+
+    node.keeper.set_onmessage(answering.as_ref());
+    let release = js_sys::Function::new_no_args("while (this.held--) this.postMessage(0)");
+    release.call0(&node.keeper).unwrap();
+    node.leading().await;
+}
+
 /// The port in the boot message receives all inputs of the node, and they are enough to rebuild it exactly.
 #[wasm_bindgen_test]
 async fn the_inputs_of_a_node_are_recorded() {

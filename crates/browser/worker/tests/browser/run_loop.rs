@@ -309,6 +309,10 @@ fn run_loop_on(flushes: &Rc<Cell<u32>>, flush_ms: f64, is_full: &Rc<Cell<bool>>)
     let ports = Ports::new(|_: NodeId, _: Vec<u8>| {});
     let disk = WorkerDisk::new([Box::new(disk), Box::new(MemoryLog::default())])
         .expect("files in memory know how long they are");
-    let platform = WorkerPlatform { ports, tape: None };
+    let platform = WorkerPlatform {
+        ports,
+        tape: None,
+        keeper: None,
+    };
     RunLoop::new(node, Clock::new(boot.clock), disk, platform, outbox)
 }

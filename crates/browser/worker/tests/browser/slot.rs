@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use ftqueue::{Answer, Label, QueueId, Sequence, SessionId, Write};
-use js_sys::Reflect;
+use js_sys::{Function, Reflect};
 use netem::LinkSettings;
 use node::Epoch;
 use node::batch::Batch;
@@ -13,6 +13,7 @@ use node::codec;
 use node::disk::MemoryLog;
 use node::protocol::{Boot, FromNode, Recovery, Reply, Report, Request, RequestId, Storage, ToNode};
 use raft_core::{COMPACT_AFTER_ENTRIES, Instant, NodeId, Options, Rules, Term, Timing};
+use wasm_bindgen::JsValue;
 use web_sys::{MessageChannel, MessagePort};
 use worker::host::Host;
 use worker::storage::{self, WorkerDisk};
@@ -30,6 +31,9 @@ pub(crate) struct NodeSlot {
     host: Rc<Host>,
     received: Rc<RefCell<Vec<FromNode>>>,
     requests: Cell<u64>,
+    /// The other end of the node's port to the keeper of its files. It has no files, and answers each flush.
+    pub(crate) keeper: MessagePort,
+    disk: MessagePort,
 }
 
 impl NodeSlot {
@@ -38,7 +42,16 @@ impl NodeSlot {
         let received: Rc<RefCell<Vec<FromNode>>> = Rc::default();
         let messages = Rc::clone(&received);
         let host = Host::new(move |batch| messages.borrow_mut().extend(batch.messages));
+        let channel = MessageChannel::new().unwrap();
+        let keeper = channel.port1();
+        keeper.post_message(&JsValue::NULL).unwrap();
+        keeper.set_onmessage(Some(&Function::new_with_args(
+            "{ data }",
+            "if (!data) this.postMessage(0)",
+        )));
         NodeSlot {
+            keeper,
+            disk: channel.port2(),
             id: NodeId(id),
             host,
             received,
@@ -63,6 +76,7 @@ impl NodeSlot {
 
     pub(crate) fn post(&self, bytes: &[u8], port: Option<MessagePort>) {
         let parcel = port::parcel(bytes);
+        Reflect::set(&parcel, &"disk".into(), &self.disk).unwrap();
         if let Some(port) = port {
             Reflect::set(&parcel, &"port".into(), &port).unwrap();
         }
@@ -247,9 +261,8 @@ pub(crate) fn fresh(name: &str) -> String {
 
 /// Opens the first log file of a node, with an empty second one.
 pub(crate) async fn first_file(directory: &str, id: u8) -> WorkerDisk {
-    let storage::OpenedFile { log, storage, .. } = storage::open_file(Ok(directory), &format!("node-{id}.wal"))
+    let storage::OpenedFile { log, .. } = storage::open_file(directory, &format!("node-{id}.wal"))
         .await
         .expect("the log opens");
-    assert_eq!(storage, Storage::Opfs, "this browser has private files");
     WorkerDisk::new([log, Box::new(MemoryLog::default())]).expect("a file knows how long it is")
 }

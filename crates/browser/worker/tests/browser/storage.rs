@@ -4,7 +4,6 @@ use std::mem;
 
 use node::OpenDisk;
 use node::disk::{DiskError, MemoryLog, RawFile};
-use node::protocol::Storage;
 use wasm_bindgen::JsCast;
 use wasm_bindgen_test::wasm_bindgen_test;
 use worker::scope;
@@ -107,7 +106,7 @@ async fn a_file_that_stays_taken_is_an_error() {
     let directory = fresh("taken");
     let _held = first_file(&directory, 7).await;
     let started = scope::wall_ms();
-    let error = storage::open_file(Ok(&directory), "node-7.wal")
+    let error = storage::open_file(&directory, "node-7.wal")
         .await
         .err()
         .expect("the file is taken");
@@ -125,23 +124,11 @@ async fn a_file_that_stays_taken_is_an_error() {
 
 #[wasm_bindgen_test]
 async fn a_name_that_is_no_directory_is_an_error() {
-    let error = storage::open_file(Ok("ftqueue-test/.."), "node-1.wal")
+    let error = storage::open_file("ftqueue-test/..", "node-1.wal")
         .await
         .err()
         .expect("the name is refused");
     assert!(error.to_string().contains("ftqueue-test/.."), "{error}");
-}
-
-#[wasm_bindgen_test]
-async fn without_a_directory_the_log_is_in_memory_and_says_why() {
-    let opened = storage::open_file(Err("this test keeps nothing"), "node-1.wal").await;
-    let storage::OpenedFile { log, storage, .. } = opened.expect("there is memory");
-    let why = "this test keeps nothing".into();
-    assert_eq!(storage, Storage::Memory { why });
-    let mut log = WorkerDisk::new([log, Box::new(MemoryLog::default())]).unwrap();
-    log.append(b"gone soon").unwrap();
-    log.flush().unwrap();
-    assert_eq!(read(&mut log), b"gone soon");
 }
 
 /// A node must not forget its log while the others keep theirs. A Worker that gets no files therefore reports this and
@@ -158,7 +145,7 @@ async fn without_files_the_worker_does_not_use_memory_by_itself() {
     ];
     for (instead, why) in cases {
         let _browser = Replaced::by("StorageManager", "getDirectory", instead);
-        let error = storage::open_file(Ok("anywhere"), "node-1.wal").await.err();
+        let error = storage::open_file("anywhere", "node-1.wal").await.err();
         assert_eq!(error, Some(StorageError::NotGiven(why.into())));
     }
     let access = [
@@ -174,7 +161,7 @@ async fn without_files_the_worker_does_not_use_memory_by_itself() {
     let directory = fresh("refused");
     for (instead, expected) in access {
         let _browser = Replaced::by("FileSystemFileHandle", "createSyncAccessHandle", instead);
-        let error = storage::open_file(Ok(&directory), "node-1.wal")
+        let error = storage::open_file(&directory, "node-1.wal")
             .await
             .err()
             .expect("the file is refused");

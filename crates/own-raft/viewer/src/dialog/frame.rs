@@ -39,7 +39,7 @@ pub(super) fn create(send: fn(Request)) -> El {
         el("div.file-tools").shown(false).with([
             button("Patterns", &Action::TogglePatterns).attr("class", "show-patterns"),
             button("Other files…", &Action::Begin),
-            button("Make a link…", &Action::AskLink),
+            button("Share…", &Action::AskLink),
         ]),
         el("button.dismiss")
             .own("×")
@@ -62,6 +62,7 @@ pub(super) fn create(send: fn(Request)) -> El {
             .attr("readonly", "")
             .label("aria-label", "The link"),
         button("Copy the link", &Action::Send(Request::Link)).attr("class", "copy"),
+        button("Save as a page", &Action::Send(Request::Page)).attr("class", "save-page"),
         button("Close", &Action::CloseLink),
     ]);
     let pasted = el("textarea.pasted").attr("rows", "5").attr("spellcheck", "false");

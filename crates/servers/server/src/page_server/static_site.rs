@@ -1,15 +1,15 @@
 //! Serves the page without server processes: its nodes are Web Workers in the browser.
 
 use std::net::TcpListener;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
-use axum::http::{HeaderValue, header};
-use axum::response::IntoResponse;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::{Html, IntoResponse};
 use axum::routing::get;
 
 use super::answer;
-use crate::site_files::SiteFiles;
+use crate::site_files::{Inside, SiteFiles};
 
 /// The path of the saved run that the page opens. `#open=` in the address of the page names it.
 pub const SAVED_RUN: &str = "saved-run";
@@ -32,7 +32,14 @@ pub fn serve_alone(
     (listener, port): (TcpListener, u16),
     run: Option<SavedRun>,
 ) -> Result<String, String> {
-    let mut router = Router::new();
+    // A frame without an origin goes there. Packing takes a second, so it waits for that.
+    let (files, packed) = (site.clone(), Arc::new(OnceLock::new()));
+    let one_file = move || {
+        let html = packed.get_or_init(|| files.as_one_file(Inside::Nothing).map(|packed| Html(packed.html)));
+        let answer = html.clone().map_err(|why| (StatusCode::NOT_FOUND, why));
+        async { answer }
+    };
+    let mut router = Router::new().route(&format!("/{}", site_file::NAME), get(one_file));
     if let Some(run) = run {
         // A header can only contain ASCII characters.
         let name: String = run

@@ -114,7 +114,10 @@ pub(super) fn from_folder(site: &Hosted, request: &Request) -> Response {
     } else {
         Response::text("405 Method Not Allowed", "this server only sends files\n").with("allow", "GET, HEAD")
     };
-    response.headers.extend(policy::headers());
+    // The site as one file has a policy of its own.
+    if request.file_name() != site::saved::FILE {
+        response.headers.extend(policy::headers());
+    }
     let caching = if site.is_immutable {
         "public, max-age=31536000, immutable"
     } else {

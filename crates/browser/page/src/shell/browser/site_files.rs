@@ -7,10 +7,11 @@ use web_sys::Response;
 
 use crate::shell::browser;
 
-/// Returns the address of a file, given its path in `www`. On a static host, each build has a folder of its own.
-pub(crate) fn address(path: &str) -> String {
-    let style = browser::find("link[href$='style.css']").and_then(|link| link.get_attribute("href"));
-    [style.unwrap_or_default().trim_end_matches("style.css"), path].concat()
+#[wasm_bindgen]
+extern "C" {
+    /// Returns the address of a file, given its path in `www`. `www/glue.js` has this function.
+    #[wasm_bindgen(js_name = siteFile)]
+    fn address(path: &str) -> String;
 }
 
 /// Returns the language of the page, which is also the name of its folder in `www/texts`.

@@ -8,6 +8,7 @@ use crate::model::{Command, EditorPart, LaterInput};
 use crate::shell::browser::site_storage::Store;
 use crate::shell::browser::{self, clipboard};
 use crate::shell::host::{self, send};
+use crate::shell::saved_page;
 use crate::shell::sharing::{copy_and_tell, copy_link, link_to};
 
 /// The keys of the stored draft, and of whether this tab shows the editor.
@@ -69,7 +70,7 @@ pub(crate) fn focus_editor(part: EditorPart) {
 
 /// Sends a request to the recorder. For a link, it reserves the clipboard, which needs the person's click.
 pub(crate) fn teach(request: TeachRequest) {
-    if matches!(request, TeachRequest::Link(..)) {
+    if matches!(request, TeachRequest::Link(_, LinkUse::Address | LinkUse::Frame)) {
         clipboard::reserve();
     }
     send(Command::Teach(request));
@@ -81,10 +82,13 @@ pub(crate) fn copy_lesson_link(base64: Option<String>, purpose: LinkUse) {
         clipboard::release();
         return host::notify("This lesson is too long for a link. Send it as a file.".to_owned());
     };
-    if purpose == LinkUse::Frame {
-        let link = link_to(Target::LessonFrame(&base64));
-        copy_and_tell(link.frame_code(FRAME_PX), "The embed code is on the clipboard.", link);
-    } else {
-        copy_link(link_to(Target::Lesson(&base64)));
+    let link = link_to(Target::Lesson(&base64));
+    match purpose {
+        LinkUse::Address => copy_link(link),
+        LinkUse::Frame => {
+            let link = link_to(Target::LessonFrame(&base64));
+            copy_and_tell(link.frame_code(FRAME_PX), "The embed code is on the clipboard.", link);
+        }
+        LinkUse::Page => browser::spawn(async move { host::notify(saved_page::save(link.ending()).await) }),
     }
 }

@@ -4,9 +4,9 @@
 //! slot. If another page still holds the lock, this page waits for it, with two exceptions: the other page answers that
 //! it is alive, or it has stored a note that the browser has frozen it.
 //!
-//! If the browser stores nothing for the page, the whole cluster keeps its logs in memory from its beginning. The page
+//! If the browser stores nothing for the page, the tab keeps all logs of the cluster in memory from its beginning. The page
 //! decides this here, or when the first node gets no files (the model does that), and never for a single node: one member
-//! that forgets its votes could break the guarantees of all.
+//! that forgets its votes at a reload could break the guarantees of all.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -352,6 +352,10 @@ async fn lock(name: &str) -> Result<bool, String> {
 
 /// Checks that the browser provides files for this page.
 async fn check_files() -> Result<(), String> {
+    // Some browsers would give it files, but all saved pages could share them.
+    if browser::get(&browser::window(), "savedPage").is_object() {
+        return Err("this is a saved page, which stores no files".to_owned());
+    }
     if !browser::window().is_secure_context() {
         return Err("the page came over plain http, and browsers store files only for https and localhost".to_owned());
     }

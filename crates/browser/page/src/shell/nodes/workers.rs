@@ -13,6 +13,7 @@ use raft_core::{Instant, NodeId};
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, MessageChannel, MessageEvent, MessagePort, Worker, WorkerOptions, WorkerType};
 
+use super::keeper;
 use crate::model::Input;
 use crate::shell::{browser, host};
 
@@ -108,8 +109,14 @@ pub(crate) fn end(id: NodeId) {
 pub(crate) fn boot(boot: Box<Boot>, sent_at: Instant, is_recorded: bool) -> Option<MessagePort> {
     let tape = is_recorded.then(|| MessageChannel::new().ok()).flatten();
     let id = boot.id;
+    let is_kept = boot.directory.is_err() && browser::processes().is_none();
+    let disk = is_kept.then(|| keeper::open(boot.epoch, id)).flatten();
     let parcel = parcel(&Batch::of(sent_at, ToNode::Boot(boot)));
-    post_parcel(id, &parcel, tape.as_ref().map(MessageChannel::port1));
+    post_parcel(
+        id,
+        &parcel,
+        &[("port", tape.as_ref().map(MessageChannel::port1)), ("disk", disk)],
+    );
     tape.map(|tape| tape.port2())
 }
 
@@ -120,20 +127,24 @@ pub(crate) fn connect([one, other]: [NodeId; 2], sent_at: Instant) {
         Err(error) => return fail(one, browser::error_text(&error), Remedy::Reload),
     };
     for (id, peer, port) in [(one, other, channel.port1()), (other, one, channel.port2())] {
-        post_parcel(id, &parcel(&Batch::of(sent_at, ToNode::Connect { peer })), Some(port));
+        post_parcel(
+            id,
+            &parcel(&Batch::of(sent_at, ToNode::Connect { peer })),
+            &[("port", Some(port))],
+        );
     }
 }
 
 /// Sends messages to a node.
 pub(crate) fn post(id: NodeId, batch: &Batch<ToNode>) {
-    post_parcel(id, &parcel(batch), None);
+    post_parcel(id, &parcel(batch), &[]);
 }
 
 /// Asks a node to say when it has reported everything up to an instant.
 pub(crate) fn ask_for_reports(id: NodeId, until: Instant) {
     let parcel = parcel(&empty_batch(until));
     worker::port::note_roll_call(&parcel);
-    post_parcel(id, &parcel, None);
+    post_parcel(id, &parcel, &[]);
 }
 
 /// Tells the Workers whether their reports of mere heartbeats can wait, if that has changed.
@@ -160,16 +171,20 @@ fn parcel(batch: &Batch<ToNode>) -> Object {
     parcel
 }
 
-fn post_parcel(id: NodeId, parcel: &Object, port: Option<MessagePort>) {
+/// Posts a parcel with ports, each under its name.
+fn post_parcel(id: NodeId, parcel: &Object, ports: &[(&str, Option<MessagePort>)]) {
     RUNNING.with_borrow(|running| {
         let Some(Running { worker, .. }) = running.iter().find(|running| running.id == id) else {
             return;
         };
+        let transferred = Array::new();
+        for (name, port) in ports {
+            if let Some(port) = port {
+                let _ = Reflect::set(parcel, &(*name).into(), port);
+                transferred.push(port);
+            }
+        }
         // A Worker that has just failed takes no messages. Its error event reports the failure.
-        let _ = match port {
-            Some(port) => Reflect::set(parcel, &"port".into(), &port)
-                .and_then(|_| worker.post_message_with_transfer(parcel, &Array::of1(&port))),
-            None => worker.post_message(parcel),
-        };
+        let _ = worker.post_message_with_transfer(parcel, &transferred);
     });
 }

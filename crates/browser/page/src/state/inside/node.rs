@@ -17,7 +17,7 @@ const NOTHING: &str = "–";
 /// What a card claims about the values on a node's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Keeping {
-    /// The browser gives the node no disk.
+    /// The node has no disk.
     InMemory,
     /// All of them survive a crash.
     Everything,
@@ -211,7 +211,7 @@ pub fn details(node: &Node, status: &Status) -> Vec<(&'static str, String)> {
             if *in_memory { "in memory" } else { "on disk" },
             format!("{} bytes, process {pid}", status.disk_bytes),
         ),
-        Storage::Memory { why } => ("in memory", format!("{} bytes: {why}", status.disk_bytes)),
+        Storage::Memory { why } | Storage::Tab { why } => ("in memory", format!("{} bytes: {why}", status.disk_bytes)),
     }));
     if !node.is_up() {
         return rows;

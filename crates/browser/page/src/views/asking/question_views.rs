@@ -13,6 +13,7 @@ pub(crate) struct QuestionViews {
     pub(crate) open_logs: fn(),
     pub(crate) open_picture: fn(),
     pub(crate) copy_link: fn(),
+    pub(crate) save_page: fn(),
     /// Plays the shown run, which is edited or has lacked a rule, beside the same moves with Raft's own lines and all rules.
     pub(crate) compare_with_rule: fn(),
     /// Copies the link to that comparison for the won dare.

@@ -2,9 +2,11 @@
 
 use leptos::prelude::*;
 use node::protocol::Storage;
+use story::cluster::Node;
 
 use crate::model::{Command, Model};
 use crate::shell::host::{model, send, settings_with};
+use crate::state::folds::Part;
 use crate::views::common::dialog;
 use crate::views::common::screen::Source;
 use crate::views::common::widgets::{act, flag, text};
@@ -40,17 +42,21 @@ pub(crate) fn Header() -> impl IntoView {
 #[component]
 fn Circumstances() -> impl IntoView {
     let slot = model().home().slot;
-    let in_memory = |model: &Model| {
+    let is_forgetful = |model: &Model| model.shown().are_processes() && model.shown().nodes().any(Node::is_in_memory);
+    // The folded page says it only before the first action.
+    let why_in_tab = |model: &Model| {
+        let is_due = !model.has_person_acted() || model.is_unfolded(Part::Tools);
         model.shown().nodes().find_map(|node| match &node.storage {
-            Some(Storage::Memory { why }) => Some(why.clone()),
-            Some(Storage::Process { in_memory: true, .. }) => Some("This is set in cluster.toml".to_owned()),
+            Some(Storage::Tab { why }) if is_due => Some(why.clone()),
             _ => None,
         })
     };
     view! {
         <div class="circumstances">
-            <span class="pill warn storage" hidden=flag(move |model| in_memory(model).is_none())
-                title=text(move |model| in_memory(model).unwrap_or_default())>"logs in memory: a crash erases them"</span>
+            <span class="pill storage" hidden=flag(move |model| why_in_tab(model).is_none())
+                title=text(move |model| why_in_tab(model).unwrap_or_default())>"disks in memory: a reload starts afresh"</span>
+            <span class="pill warn storage" hidden=flag(move |model| !is_forgetful(model))
+                title="This is set in cluster.toml">"logs in memory: a crash erases them"</span>
             <span class="pill processes" hidden=flag(|model| !model.shown().are_processes())
                 title="Each node is a server process. A click kills it, like kill -9.">"real processes"</span>
             <span class="pill" hidden={slot == 0} data-word="tab-cluster">

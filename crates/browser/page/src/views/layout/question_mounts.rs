@@ -11,6 +11,7 @@ use crate::views::learn::editor::LessonEditor;
 use crate::views::learn::gallery::home::{GalleryContent, WelcomeBack};
 use crate::views::rules::sheet::RulesSheet;
 use crate::views::rules::{RunActions, RunGuide, RunVerdict};
+use crate::views::save_page;
 use crate::views::share::episode_link::{self, LinkDialog};
 use crate::views::share::picture::{self, PictureDialog};
 use crate::views::what_if::alterations::{AlterDialog, AlteredNotice};
@@ -35,6 +36,7 @@ pub(crate) fn mount() {
         open_logs: given_logs::open,
         open_picture: picture::open,
         copy_link: episode_link::open,
+        save_page: save_page::save_shown,
         compare_with_rule: without_rule::compare_with_rule,
         copy_dare_link: without_rule::copy_dare_link,
         run_verdict: || view! { <RunVerdict /> }.into_any(),

@@ -95,6 +95,7 @@ fn overview() -> impl IntoView {
             <p class="lesson-tools">
                 {draft_button("draft-file", "Save file", TeachRequest::Save)}
                 {draft_button("draft-link", "Copy link", |draft| TeachRequest::Link(draft, LinkUse::Address))}
+                {draft_button("draft-page", "Save as a page", |draft| TeachRequest::Link(draft, LinkUse::Page))}
                 {draft_button("draft-embed", "Copy embed code", |draft| TeachRequest::Link(draft, LinkUse::Frame))}
                 <button data-do="draft-new" disabled=has_no_step() on:click=ask>"New lesson"</button>
             </p>

@@ -2,7 +2,6 @@
 
 use leptos::prelude::*;
 use page_protocol::{ChangeCost, ChangeOfRaft, LIVE, SearchedRuns, SearchedStates, VerdictKind};
-use trace::rules::title;
 
 use super::open;
 use crate::model::searches::{Row, RulesCommand, SearchCommand};
@@ -27,6 +26,14 @@ pub(super) fn trial_text(say: fn(&Trial) -> String) -> Text {
 
 fn trial_flag(test: fn(&Trial) -> bool) -> Flag {
     Box::new(move || with_trial(test))
+}
+
+/// Returns the edits of the latest search, as a person types them.
+pub(crate) fn tried_edits() -> Option<String> {
+    with_trial(|trial| match &trial.change {
+        ChangeOfRaft::Edits(edits) => Some(Vec::from_iter(edits.all().iter().map(trace::edits::text)).join("; ")),
+        ChangeOfRaft::Without(_) => None,
+    })
 }
 
 /// Returns the change of the shown run, and whether the latest search has found this run. A lesson has its own words.

@@ -1,4 +1,4 @@
-//! *Copy link*: copies the link to the shown episode, says what it contains, and lets a person widen it.
+//! *Copy link* and *Save as a page*: passes the shown episode on at once, says what that contains, and lets a person widen it.
 
 use leptos::html::Input;
 use leptos::prelude::*;
@@ -6,19 +6,37 @@ use page_protocol::LIVE;
 use story::requests::{EpisodeRequest, Link, Passage};
 use story::what_if::Change;
 use translation::link::{LENGTH_WITHOUT_WARNING, Target};
+use translation::saved_page::BEING_SAVED;
 use web_sys::Event;
 
 use crate::shell::browser::{self, clipboard};
 use crate::shell::episodes::{Episodes, ask};
 use crate::shell::learn::learning::learning;
+use crate::shell::saved_page;
 use crate::shell::sharing::link_to;
 use crate::views::common::dialog;
 use crate::views::common::widgets::{self, Flag, act, flag, item, list, text};
 
 const DIALOG: &str = "link-dialog";
 
+/// How something is passed on.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) enum Way {
+    #[default]
+    Link,
+    Page,
+}
+
 #[derive(Clone, Copy, Default)]
 struct Sharing {
+    way: RwSignal<Way>,
+    /// Whether the next address is saved without a further click. Only the first one is.
+    saves_at_once: RwSignal<bool>,
+    is_saving: RwSignal<bool>,
+    /// What a saved page opens with; `None` until that is known.
+    ending: RwSignal<Option<String>>,
+    /// The sentences that are only about the link.
+    of_link: RwSignal<Vec<String>>,
     /// The episodes to choose from. A what-if has none.
     episodes: RwSignal<Episodes>,
     first: RwSignal<usize>,
@@ -42,7 +60,25 @@ fn sharing() -> Sharing {
 
 /// Opens the dialog, and copies the link to the shown episode.
 pub(crate) fn open() {
-    let sharing = sharing().opened();
+    open_as(Way::Link);
+}
+
+/// Opens the dialog, and saves a page with this ending of an address. `content` says what that opens.
+pub(crate) fn save_with(ending: String, content: &str) {
+    let sharing = sharing().opened(Way::Page);
+    sharing.contents.set(vec![content.to_owned()]);
+    sharing.ending.set(Some(ending));
+    browser::spawn(sharing.save());
+}
+
+/// Opens the dialog, and saves a page with nothing inside.
+pub(crate) fn save_fresh() {
+    save_with(String::new(), "It opens with a fresh cluster.");
+}
+
+/// Opens the dialog, and passes the shown episode on.
+pub(crate) fn open_as(way: Way) {
+    let sharing = sharing().opened(way);
     browser::spawn(async move {
         match Episodes::of_shown_run().await {
             Ok(episodes) => {
@@ -62,19 +98,27 @@ pub(crate) fn open() {
     });
 }
 
-/// Opens the dialog, and copies the link to a what-if.
-pub(crate) fn open_for(passage: Passage, change: Change, question: String) {
+/// Opens the dialog, and passes a what-if on.
+pub(crate) fn open_for(way: Way, passage: Passage, change: Change, question: String) {
     let contents = vec!["It plays both runs side by side.".to_owned(), question];
-    browser::spawn(sharing().opened().make(passage, Some(change), contents));
+    browser::spawn(sharing().opened(way).make(passage, Some(change), contents));
 }
 
 impl Sharing {
-    fn opened(self) -> Sharing {
-        clipboard::reserve();
+    fn opened(self, way: Way) -> Sharing {
+        self.way.set(way);
+        self.saves_at_once.set(way == Way::Page);
+        self.reserve_clipboard();
         self.episodes.set(Episodes::default());
         self.clear();
         dialog::open(DIALOG);
         self
+    }
+
+    fn reserve_clipboard(self) {
+        if self.way.get_untracked() == Way::Link {
+            clipboard::reserve();
+        }
     }
 
     fn fail(self, why: String) {
@@ -86,7 +130,12 @@ impl Sharing {
         self.number.update(|number| *number += 1);
         self.address.set(String::new());
         self.contents.set(Vec::new());
-        self.status.set("The link is being made…".to_owned());
+        self.of_link.set(Vec::new());
+        self.ending.set(None);
+        self.status.set(match self.way.get_untracked() {
+            Way::Link => "The link is being made…".to_owned(),
+            Way::Page => String::new(),
+        });
         self.number.get_untracked()
     }
 
@@ -139,13 +188,32 @@ impl Sharing {
         }
         let length = link.address.len();
         // The warning about a long link has its length.
-        if length <= LENGTH_WITHOUT_WARNING {
-            contents.push(format!("It has {length} characters."));
-        }
-        contents.extend(link.warnings);
+        let size = (length <= LENGTH_WITHOUT_WARNING).then(|| format!("It has {length} characters."));
+        self.ending.set(Some(link.ending().to_owned()));
+        self.of_link.set(size.into_iter().chain(link.warnings).collect());
         self.contents.set(contents);
         self.address.set(link.address);
-        self.copy().await;
+        match self.way.get_untracked() {
+            Way::Link => self.copy().await,
+            Way::Page if self.saves_at_once.get_untracked() => self.save().await,
+            Way::Page => self.status.set("This choice is not saved yet.".to_owned()),
+        }
+    }
+
+    async fn save(self) {
+        let Some(ending) = self.ending.get_untracked() else {
+            return;
+        };
+        let number = self.number.get_untracked();
+        self.way.set(Way::Page);
+        self.saves_at_once.set(false);
+        self.is_saving.set(true);
+        self.status.set(BEING_SAVED.to_owned());
+        let outcome = saved_page::save(&ending).await;
+        self.is_saving.set(false);
+        if self.number.get_untracked() == number {
+            self.status.set(outcome);
+        }
     }
 
     async fn copy(self) {
@@ -191,34 +259,41 @@ pub(crate) fn LinkDialog() -> impl IntoView {
         address,
         ..
     } = sharing;
+    let is_page = move || sharing.way.get() == Way::Page;
+    // The buttons keep the focus while a file is made, so they are never disabled.
+    let unless_saving = move |then: fn(Sharing)| {
+        act(move || {
+            if !sharing.is_saving.get_untracked() {
+                then(sharing)
+            }
+        })
+    };
     let position = |event: Event| event_target_value(&event).parse().unwrap_or(0_usize);
     let set_first = widgets::on(move |event: Event| {
         let first = position(event);
-        clipboard::reserve();
+        sharing.reserve_clipboard();
         sharing.choose((first, last.get_untracked().max(first)));
     });
     let set_last = widgets::on(move |event: Event| {
         let last = position(event);
-        clipboard::reserve();
+        sharing.reserve_clipboard();
         sharing.choose((first.get_untracked().min(last), last));
     });
     let whole = act(move || {
-        clipboard::reserve();
+        sharing.reserve_clipboard();
         sharing.choose_whole_run();
     });
     let contents = list(Box::new(move || {
-        sharing
-            .contents
-            .get()
-            .into_iter()
+        let of_link = sharing.of_link.get().into_iter().filter(|_| !is_page());
+        (sharing.contents.get().into_iter().chain(of_link))
             .map(|line| item(line.clone(), move || view! { <p>{line}</p> }))
             .collect()
     }));
     view! {
         <dialog id=DIALOG aria-labelledby="link-title">
-            <h2 id="link-title" tabindex="-1" autofocus>"Copy link"</h2>
+            <h2 id="link-title" tabindex="-1" autofocus>{text(move |_| if is_page() { "Save as a page" } else { "Copy link" }.to_owned())}</h2>
             <p class="link-status" role="status">{text(move |_| sharing.status.get())}</p>
-            <input node_ref=sharing.field readonly aria-label="Link" prop:value=text(move |_| address.get()) on:click=act(move || sharing.select()) />
+            <input node_ref=sharing.field readonly aria-label="Link" hidden=flag(move |_| is_page()) prop:value=text(move |_| address.get()) on:click=act(move || sharing.select()) />
             <div class="link-contents" role="status">{contents}</div>
             <div class="link-ends" hidden=flag(move |_| episodes.read().all.is_empty())>
                 <label><span>"First episode"</span><select on:change=set_first>{episode_options(episodes, first)}</select></label>
@@ -226,7 +301,12 @@ pub(crate) fn LinkDialog() -> impl IntoView {
                 <button data-do="whole-run" on:click=whole>"Whole run"</button>
             </div>
             <div class="dialog-buttons">
-                <button disabled=flag(move |_| address.read().is_empty()) on:click=act(move || browser::spawn(sharing.copy()))>"Copy again"</button>
+                <button data-do="save-fresh" hidden=flag(move |_| !is_page() || sharing.ending.read().as_deref() == Some(""))
+                    data-next="[data-do=save-again]" on:click=unless_saving(|_| save_fresh())>"Save with nothing inside"</button>
+                <button data-do="save-again" disabled=flag(move |_| sharing.ending.read().is_none()) on:click=unless_saving(|sharing| browser::spawn(sharing.save()))>
+                    {text(move |_| if is_page() { "Save again" } else { "Save as a page" }.to_owned())}
+                </button>
+                <button hidden=flag(move |_| is_page()) disabled=flag(move |_| address.read().is_empty()) on:click=act(move || browser::spawn(sharing.copy()))>"Copy again"</button>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
             </div>
         </dialog>

@@ -244,7 +244,7 @@ impl Sides {
             ..
         }) = self.subject.get_untracked()
         {
-            episode_link::open_for(passage, change, question);
+            episode_link::open_for(episode_link::Way::Link, passage, change, question);
         }
     }
 

@@ -14,7 +14,7 @@ use crate::shell::episodes::Episodes;
 use crate::shell::host::{model, notify, report, send};
 use crate::shell::learn::learning::learning;
 use crate::views::common::widgets::act;
-use crate::views::share::episode_link;
+use crate::views::share::episode_link::{self, Way};
 
 /// Returns the button that takes a rule away: in its dare if it has one, and else in a what-if of the shown episode. It names
 /// the rule, because a card can show several.
@@ -67,9 +67,14 @@ fn compare_dare() {
 /// Copies the link to that comparison.
 pub(crate) fn copy_dare_link() {
     clipboard::reserve();
-    browser::spawn(async {
+    share_dare(Way::Link);
+}
+
+/// Passes that comparison on.
+pub(crate) fn share_dare(way: Way) {
+    browser::spawn(async move {
         if let Some((passage, change)) = moves_of_dare().await {
-            episode_link::open_for(passage, change, side_by_side::question(change).await);
+            episode_link::open_for(way, passage, change, side_by_side::question(change).await);
         }
     });
 }

@@ -501,7 +501,9 @@ impl Page {
             }
             Effect::ReportEndOfTask => self.is_task_end_due = true,
             Effect::Later(effect) => self.carry_out_later(effect),
-            Effect::LookForLogs { .. } => unreachable!("this browser has files"),
+            Effect::LookForLogs { .. } | Effect::KeepLogs(..) | Effect::WipeKeptLog(..) => {
+                unreachable!("this browser has files")
+            }
             Effect::CheckForNewBuild | Effect::Announce(_) | Effect::AnnounceCommit(_) => {}
         }
     }

@@ -1,12 +1,11 @@
 //! Recovers a cluster whose voters with data are no majority. The live cluster takes the steps of a rollback, and all its nodes get the best log.
 
+use node::Node;
 use node::protocol::Resume;
 use node::recovery::{RecoveryPlan, Risk};
-use node::{Node, NodeOutbox};
 use page_protocol::{ConfirmableAction, LIVE, Resumed};
 use raft_core::{EmptyDisk, Instant, LogIndex, NodeId};
 use trace::UserAction;
-use trace::tape::TapeSegment;
 
 use super::{Recording, Transition};
 use crate::recording::ActionFilter;
@@ -15,8 +14,6 @@ use crate::run::Run;
 /// What remains to do when the new history is in force.
 #[derive(Debug)]
 pub(super) struct Recovery {
-    /// The nodes that stay down, as they will start.
-    down: Vec<Node>,
     notice: String,
 }
 
@@ -80,13 +77,9 @@ impl Recording {
         self.view.run == LIVE && self.view.at.is_none()
     }
 
-    /// Returns the members of the live cluster. In memory, a node that is down has no copy.
+    /// Returns the members of the live cluster.
     fn live_copies(&self) -> Members {
-        let mut members = self.members_at(self.live(), Instant::NEVER);
-        for (copy, member) in &mut members {
-            copy.take_if(|_| self.rollback.home.is_none() && !member.runs);
-        }
-        members
+        self.members_at(self.live(), Instant::NEVER)
     }
 
     /// Returns the plan, or a notice why the cluster must not be recovered.
@@ -99,7 +92,7 @@ impl Recording {
             .iter()
             .find(|(copy, _)| copy.is_none())
             .map(|(_, member)| member.id);
-        match unread.filter(|_| self.rollback.home.is_some() && self.shows_present()) {
+        match unread.filter(|_| self.shows_present()) {
             Some(id) => Err(format!("Start {id} first: its disk may have the best log.")),
             None => Ok(plan),
         }
@@ -109,25 +102,16 @@ impl Recording {
         self.check_ready(true)?;
         let plan = self.plan_of(members)?;
         let (to, at) = (self.rollback.epochs.after_rollback(), self.now.max(self.live().end()));
-        let (mut logs, mut nodes, mut down) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut logs, mut nodes) = (Vec::new(), Vec::new());
         for (_, member) in members {
             let (id, mut member) = (member.id, member.clone());
-            let has_files = self.rollback.home.is_some();
             // As after a reload, removed nodes start too. The page shows only the logs that nodes report, and then ends these Workers.
-            member.runs |= has_files;
-            let log = member.runs.then(|| plan.log_file(id, to.present));
-            (member.paused, member.options.empty_disk) = (false, EmptyDisk::Wiped);
-            member.from = log.is_some().then_some(Resume {
+            (member.runs, member.paused, member.options.empty_disk) = (true, false, EmptyDisk::Wiped);
+            member.from = Some(Resume {
                 file: None,
                 state: None,
             });
-            if !member.runs {
-                let mut config = plan.source.config_for(0, 0);
-                (config.raft.id, config.epoch, config.options) = (id, to.present, member.options.clone());
-                config.links.retain(|(peer, _)| *peer != id);
-                down.extend(Node::boot(config, [&[], &[]], at, &mut NodeOutbox::default()).map(|(node, _)| node));
-            }
-            logs.push((id, log));
+            logs.push((id, Some(plan.log_file(id, to.present))));
             nodes.push(member);
         }
         let notice = match plan.source.view() {
@@ -142,21 +126,15 @@ impl Recording {
             from: Some((LIVE, "a recovery".to_owned())),
             nodes,
             requests: Vec::new(),
-            recovery: Some(Recovery { down, notice }),
+            recovery: Some(Recovery { notice }),
         });
         self.prepare(to, logs);
         Ok(())
     }
 
     /// Records the disks of the nodes that stay down in the new live run, and tells the person.
-    pub(super) fn finish_recovery(&mut self, recovery: Recovery, at: Instant) {
+    pub(super) fn finish_recovery(&mut self, recovery: Recovery) {
         self.rollback.copied_logs.clear();
-        for node in recovery.down {
-            let starts_as = Some(node.save());
-            let checked_run = &mut self.live_mut().checked_run;
-            let recorded = checked_run.add_segment(node.view().id, 0, TapeSegment::Down { at, starts_as });
-            debug_assert!(recorded.is_ok(), "a saved node can always be loaded");
-        }
         self.notify(recovery.notice);
     }
 }

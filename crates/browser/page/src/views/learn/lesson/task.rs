@@ -7,15 +7,13 @@ use translation::link::Target;
 
 use super::{lesson_flag, paragraph};
 use crate::model::Command;
-use crate::shell::browser;
 use crate::shell::host::{model, send};
 use crate::shell::sharing::{copy_link, link_to};
 use crate::views::common::widgets::{Item, act, item};
-use crate::views::share::embedding::WholePage;
 
 /// Returns the parts of a task. `best` is the score and the link of the learner's best solution.
 pub(super) fn parts(task: &TaskView, best: Option<(u32, String)>) -> Vec<Item> {
-    if task.needs_disks && lacks_disks() {
+    if task.needs_disks && model().live().nodes().any(Node::is_in_memory) {
         return vec![item("disks".to_owned(), no_disks)];
     }
     if task.needs_repair {
@@ -52,22 +50,10 @@ pub(super) fn parts(task: &TaskView, best: Option<(u32, String)>) -> Vec<Item> {
     parts
 }
 
-/// Reports whether the live nodes keep their logs in memory.
-fn lacks_disks() -> bool {
-    let model = model();
-    let in_memory = model.live().nodes().any(Node::is_in_memory);
-    in_memory || (browser::processes().is_none() && model.home().in_memory.is_some())
-}
-
 fn no_disks() -> impl IntoView {
     view! {
         <div class="answers no-disks">
             <p>"This task needs nodes with disks. Yours keep their logs in memory, so a crash erases them."</p>
-            {if browser::is_framed() {
-                view! { <p>"Outside this frame, the browser may store them."" "<WholePage /></p> }.into_any()
-            } else {
-                view! { <p>"Skip the task, or open the lesson in a browser that stores data for this site."</p> }.into_any()
-            }}
         </div>
     }
 }
