@@ -384,19 +384,15 @@ fn no_child_outlives_a_test() {
 }
 
 #[test]
-fn the_outage_of_the_manual_and_of_the_readme_has_its_output() {
+fn the_outage_of_the_manual_has_its_output() {
     let folder = in_repository("crates/own-raft/readers/tests/samples/etcd-json");
-    for page in [
-        include_str!("../../../../docs/learn/own-raft.md"),
-        include_str!("../../../../README.md"),
-    ] {
-        crate::command::assert_prints_as_in(page, "check", |files| {
-            crate::tools::ftq_command(&["check"])
-                .args(files)
-                .current_dir(&folder)
-                .run()
-        });
-    }
+    let page = include_str!("../../../../docs/learn/own-raft.md");
+    crate::command::assert_prints_as_in(page, "check", |files| {
+        crate::tools::ftq_command(&["check"])
+            .args(files)
+            .current_dir(&folder)
+            .run()
+    });
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The integration tests of this crate, in one program: each further program would be linked with all dependencies again.
 
 mod alterations;
+mod assignment;
 mod decision;
 mod deleting;
 mod exhaustive;

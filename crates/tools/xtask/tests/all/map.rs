@@ -54,3 +54,24 @@ fn the_map_has_exactly_the_arrows_that_no_others_imply() {
         "in docs/map.dot, draw {missing:?}, and delete {wrong:?}"
     );
 }
+
+#[test]
+fn the_table_of_sizes_is_right_to_within_a_tenth() {
+    let root = Workspace::find().unwrap().root;
+    let lines_in = |folder: &str| -> f64 {
+        let files = site::files::list(&root.join(folder)).unwrap().into_iter();
+        let sources = files.filter(|path| path.extension() == Some("rs".as_ref()));
+        let texts = sources.map(|path| std::fs::read_to_string(root.join(folder).join(path)).unwrap());
+        texts.map(|text| text.lines().count() as f64).sum()
+    };
+    let text = std::fs::read_to_string(root.join("ARCHITECTURE.md")).unwrap();
+    let rows = text.lines().skip_while(|line| *line != "| folder | lines |").skip(2);
+    let mut all = Vec::new();
+    for (folder, said) in rows.map_while(|row| row.strip_prefix("| `")?.split_once("` | ")) {
+        let (said, lines): (f64, _) = (said.replace([',', ' ', '|'], "").parse().unwrap(), lines_in(folder));
+        assert!((said / lines - 1.0).abs() < 0.1, "{folder} has {lines} lines");
+        all.push(lines);
+    }
+    let parts = all.iter().sum::<f64>() / all[0];
+    assert!((18.0..22.0).contains(&parts), "Raft is one of {parts:.0} parts");
+}
