@@ -34,6 +34,8 @@ fn carry_out(page: &Page, command: &str, argument: &str) {
         }
         "click" => {
             page.find(argument);
+            // Where the timeline scrolls to depends on where it has stood.
+            take(page, &tests::shared_path("before-click.png"));
             page.eval(&format!("document.querySelector({argument:?}).click()"));
         }
         "wait" => page.shows_within(30.0, "#page", argument),

@@ -37,6 +37,7 @@ type Row = (&'static [Group], &'static str, fn(&Checks) -> Result<()>);
 #[rustfmt::skip]
 const STAGES: &[Row] = &[
     (&[Group::Lint], "formatting", |it| lint::formatting(&it.workspace)),
+    (&[Group::Lint], "types of scripts", |it| lint::scripts(&it.workspace)),
     (&[Group::Lint], "workflows", |it| lint::workflows(&it.workspace)),
     (&[Group::Native], "cargo test", |it| native_tests::quick(&it.workspace)),
     (&[Group::Lint], "clippy", |it| lint::native(&it.workspace)),

@@ -73,6 +73,16 @@ pub(crate) fn workflows(workspace: &Workspace) -> Result<()> {
     )
 }
 
+/// Checks the types of the scripts that `scripts/tsconfig.json` lists.
+pub(crate) fn scripts(workspace: &Workspace) -> Result<()> {
+    let Some(mut checker) = tools::typescript(workspace) else {
+        println!("skipping the check of the scripts; to run it, install TypeScript or micromamba");
+        return Ok(());
+    };
+    let folder = workspace.root.join("crates/tools/xtask/scripts");
+    run(checker.arg("--project").arg(folder), "TypeScript")
+}
+
 /// Checks that `raft-core` can be published.
 pub(crate) fn library(workspace: &Workspace) -> Result<()> {
     // A package has only the files of its own folder, and not every checkout keeps symbolic links.

@@ -18,6 +18,7 @@ const WASM_PACK_VERSION: &str = "0.14.0";
 
 const GECKODRIVER_VERSION: &str = "0.37.1";
 const ACTIONLINT_VERSION: &str = "1.7.12";
+const TYPESCRIPT_VERSION: &str = "5.9.3";
 const NEXTEST_VERSION: &str = "0.9.132";
 const CARGO_DENY_VERSION: &str = "0.19.0";
 const CARGO_FUZZ_VERSION: &str = "0.13.2";
@@ -47,6 +48,22 @@ pub fn actionlint(workspace: &Workspace) -> Option<PathBuf> {
         download("actionlint", ACTIONLINT_VERSION, &downloaded);
     }
     program.is_file().then_some(program).or_else(|| find("actionlint"))
+}
+
+/// Returns the command of TypeScript's checker, and downloads it if it is missing. Returns `None` if that is impossible.
+pub(crate) fn typescript(workspace: &Workspace) -> Option<Command> {
+    let downloaded = Tools::of(workspace).folder.join("conda-forge").join("typescript");
+    // The package's own `tsc` works only in an activated environment.
+    let script = downloaded.join("lib/node_modules/typescript/bin/tsc");
+    if !script.is_file() {
+        download("typescript", TYPESCRIPT_VERSION, &downloaded);
+    }
+    if !script.is_file() {
+        return find("tsc").map(Command::new);
+    }
+    let mut node = Command::new(program_in(&downloaded.join("bin"), "node"));
+    node.arg(script);
+    Some(node)
 }
 
 /// Installs nextest, unless some version is on the PATH. Returns the folders to put in front of the PATH.
