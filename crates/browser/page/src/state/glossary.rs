@@ -77,11 +77,15 @@ impl Glossary {
         self.words.iter().find(|word| word.key == key)
     }
 
-    /// Returns the first word that has exactly this name, in any case.
+    /// Returns the first word that has this name, in any case. From four letters on, its beginning is enough.
     pub fn named(&self, name: &str) -> Option<&Word> {
         let name = name.trim().to_lowercase();
-        let has_name = |word: &&Word| word.names().any(|own| own.to_lowercase() == name);
-        self.words.iter().find(has_name)
+        let with = |fits: &dyn Fn(String) -> bool| {
+            self.words
+                .iter()
+                .find(|word| word.names().any(|own| fits(own.to_lowercase())))
+        };
+        with(&|own| own == name).or_else(|| with(&|own| name.len() >= 4 && own.starts_with(&name)))
     }
 
     /// Returns the words that are named like `query`, and then those whose explanation contains it. A name of the

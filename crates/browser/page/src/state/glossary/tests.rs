@@ -102,7 +102,7 @@ fn a_name_of_the_paper_is_explained_by_a_word_of_its_own() {
         let glossary = shipped(language);
         let word = glossary.named(" PrevLogIndex ").unwrap();
         assert!(word.meaning.contains("prevLogIndex"), "{}", word.meaning);
-        assert!(glossary.named("prev").is_none() && glossary.named("").is_none());
+        assert!(glossary.named("prevl").unwrap().key == word.key && glossary.named("").is_none());
     }
 }
 

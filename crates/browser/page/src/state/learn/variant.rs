@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use raft_core::{Feature, Features, Rules};
+use raft_core::{Feature, Features, Rule, Rules};
 use trace::rules::{feature_title, titles};
 
 /// The claim that the nodes run Raft with these extensions and rules.
@@ -28,6 +28,14 @@ impl Display for Variant {
         let (on, off, missing) = (those(true), those(false), self.rules.ablated());
         let is_basic = self.features.with(Feature::ChangeMembers, false) == Features::NONE;
         match self.is_live {
+            // Figure 8 has no such entries. A learner must not take its loss for the work of a broken Raft.
+            _ if missing == [Rule::NoOpOnElection] && !self.is_edited => {
+                write!(
+                    f,
+                    "The nodes run without {}. That delays commits, but is safe.",
+                    titles(&missing)
+                )
+            }
             _ if !missing.is_empty() => write!(
                 f,
                 "This is not correct Raft: the nodes run without {}.",
@@ -45,8 +53,6 @@ impl Display for Variant {
 
 #[cfg(test)]
 mod tests {
-    use raft_core::Rule;
-
     use super::*;
 
     #[test]

@@ -88,8 +88,8 @@ fn home(shown: Shown) -> AnyView {
     let tool = |tool: Tool| {
         view! { <button class="quiet" data-do=tool.name() title=tool.summary() on:click=act(move || tool.open())>{tool.title()}</button> }
     };
-    // The first two have tiles.
-    let tools = Tool::ALL.into_iter().skip(2).map(tool).collect_view();
+    // The first two have tiles, and the last has its button in the settings.
+    let tools = Tool::ALL.into_iter().skip(2).take(4).map(tool).collect_view();
     view! {
         {doors::doors(shown)}
         <div class="gallery-foot">

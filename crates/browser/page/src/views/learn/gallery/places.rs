@@ -4,8 +4,10 @@ use leptos::prelude::*;
 use page_protocol::DARES;
 use raft_core::{Line, Rule};
 
+use crate::model::Command;
 use crate::model::searches::Row;
 use crate::shell::browser;
+use crate::shell::host::{model, send};
 use crate::shell::language::translated;
 use crate::shell::learn::learning::{self, learning};
 use crate::shell::learn::{learning_path, own_lessons};
@@ -27,16 +29,18 @@ pub(super) enum Tool {
     OwnRaft,
     WriteLesson,
     OpenLesson,
+    SplitVote,
 }
 
 impl Tool {
-    pub(super) const ALL: [Tool; 6] = [
+    pub(super) const ALL: [Tool; 7] = [
         Tool::Rules,
         Tool::Logs,
         Tool::WhatIf,
         Tool::OwnRaft,
         Tool::WriteLesson,
         Tool::OpenLesson,
+        Tool::SplitVote,
     ];
 
     /// Returns its name in `path.txt`, which is also that of its button.
@@ -80,6 +84,11 @@ impl Tool {
                 "Turn a run into steps and questions for a course.",
             ],
             Tool::OpenLesson => ["open-lesson", "Open a lesson…", "Open the file of a teacher."],
+            Tool::SplitVote => [
+                "tie-now",
+                "Split the vote",
+                "Fire all timers of your own cluster at once, and watch how the tie ends.",
+            ],
         }
     }
 
@@ -91,6 +100,10 @@ impl Tool {
             // The viewer's script listens for clicks on its buttons.
             Tool::OwnRaft => {}
             Tool::WriteLesson => own_lessons::write_lesson(),
+            Tool::SplitVote => {
+                super::close();
+                send(Command::SplitVote);
+            }
             Tool::OpenLesson => {
                 // The gallery would cover a notice about the file.
                 super::close();
@@ -192,7 +205,8 @@ fn places() -> Vec<(Place, String)> {
         let text = path.searched_text(&card.name, &card.about, &glossary, &translated);
         all.push((Place::Card(card.name), text));
     }
-    for tool in Tool::ALL {
+    let can_tie = !model().shows_past() && !model().shows_lesson() && model().can_split_vote();
+    for tool in Tool::ALL.into_iter().filter(|tool| can_tie || *tool != Tool::SplitVote) {
         let texts = [
             translated(tool.title()),
             translated(tool.summary()),

@@ -23,6 +23,9 @@ use crate::views::queue::queue_box;
 /// The button that gets the focus from one that disappears with a win.
 const COMPARE: &str = "[data-do=dare-compare]";
 
+/// Up to so many moves, the task stays in view above them.
+const MOVES_IN_VIEW: usize = 3;
+
 thread_local! {
     /// The name of a dare, and how many of its hints a person has asked for.
     static HINTS: ArcRwSignal<(String, usize)> = ArcRwSignal::default();
@@ -78,6 +81,12 @@ fn move_list() -> impl IntoView {
             }
         })
     };
+    // A long list would hide the newest move. After a win, the reason comes first.
+    Effect::new(move || {
+        if all.with(Vec::len) > MOVES_IN_VIEW && !untrack(|| with_lesson(is_won)) {
+            browser::after(0, show_end_of_text);
+        }
+    });
     let lines = list(Box::new(move || current(all).iter().enumerate().map(line).collect()));
     view! { <div class="episode moves"><ol aria-label="Your moves">{lines}</ol></div> }
 }
@@ -134,7 +143,7 @@ fn timer_choice(nodes: Memo<Vec<NodeId>>) -> impl IntoView {
     };
     view! {
         <div class="timer-choice" hidden=flag(move |_| current(nodes).is_empty())>
-            <span>"Whose timer runs out first?"</span>{list(Box::new(move || current(nodes).into_iter().map(button).collect()))}
+            <span>"Let a timer run out:"</span>{list(Box::new(move || current(nodes).into_iter().map(button).collect()))}
         </div>
     }
 }
