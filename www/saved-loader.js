@@ -158,8 +158,9 @@ async function unpack(base64) {
  * @returns {void}
  */
 function enterAddress(saved) {
-  // "Start over" leaves an empty query.
-  if (!saved || /#|[?&](learn|edit)\b|\?$/.test(location.href)) return;
+  // "Start over" leaves an empty query. After a reload, the address has the episode or lesson if the page still showed it.
+  const isReload = performance.getEntriesByType("navigation").some((it) => "type" in it && it.type === "reload");
+  if (!saved || /#|[?&](learn|edit)\b|\?$/.test(location.href) || (isReload && !saved.endsWith("=saved-run"))) return;
   const address = new URL(location.href);
   if (saved.startsWith("#")) address.hash = saved;
   else for (const [name, value] of new URLSearchParams(saved)) address.searchParams.set(name, value);
@@ -191,7 +192,7 @@ async function openFile() {
   const savedPage = loadFrom(read);
   replaceWorkers(read);
   await Promise.all([...blocks.keys()].filter((name) => name.endsWith(".css")).map(async (name) => {
-    savedPage.styles.set(name, URL.createObjectURL(new Blob([(await read(name)) ?? ""], { type: "text/css" })));
+    savedPage.styles.set(name, URL.createObjectURL(new Blob([(await read(name)) ?? ""], { type: "text/css;charset=utf-8" })));
   }));
   enterAddress(new TextDecoder().decode(await read("address")));
   await new Promise((onload, onerror) => {

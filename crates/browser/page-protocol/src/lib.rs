@@ -325,6 +325,8 @@ pub struct Resumed {
     pub cut: Vec<NodeId>,
     /// The state from which the member continues; `None` if its disk has it.
     pub from: Option<Resume>,
+    /// What its disk has, if it is down and that is known. It reports nothing itself then.
+    pub disk: Option<Box<ShownNode>>,
     /// The rules of Raft that the cluster followed.
     pub rules: Rules,
     /// The features and priorities of the cluster, and what an empty disk means for this member.

@@ -63,6 +63,8 @@ pub struct ShownNode {
     pub arriving: Vec<Arriving>,
     /// What its last step before this instant changed, in words.
     pub changed: Vec<String>,
+    /// What an empty disk means for it.
+    pub empty_disk: raft_core::EmptyDisk,
 }
 
 impl ShownNode {
@@ -83,6 +85,7 @@ impl ShownNode {
             links: Vec::new(),
             arriving: Vec::new(),
             changed: Vec::new(),
+            empty_disk: raft_core::EmptyDisk::New,
         }
     }
 }

@@ -481,6 +481,7 @@ impl Node {
             links: node.links,
             arriving: node.arriving,
             changed: node.changed,
+            empty_disk: node.empty_disk,
             ..Node::new(node.id)
         }
     }

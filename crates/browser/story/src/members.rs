@@ -8,7 +8,7 @@ use raft_core::{Change, Configuration, Duration, NodeId, Payload, Standing};
 pub use self::claims::ChangeClaim;
 use super::behind::is_reached;
 use super::cluster::{Cluster, Node};
-use super::recovery::reported_loss;
+use super::recovery::{is_being_founded, reported_loss};
 
 /// With more nodes than this, the ring has room only for what differs between two memberships.
 const ROOMY_MAX: usize = 9;
@@ -116,6 +116,7 @@ pub fn change_claim<'a>(cluster: &'a Cluster, unanswered: Option<&'a AdminReques
         (None, None) if configuration.is_changing() => ChangeClaim::PlanNeedsLeader(configuration),
         (Some(leader), _) if configuration.is_changing() => catching_up(cluster, leader),
         (Some(_), Some(request)) => ChangeClaim::Unanswered(request),
+        (_, None) if is_being_founded(cluster) => return None,
         (_, None) => {
             let id = cluster.members_only().find(|node| node.is_rejoining())?.id;
             match reported_loss(cluster) {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use raft_core::{LogIndex, Role};
+use raft_core::{EmptyDisk, LogIndex, Role};
 
 use super::cluster::{Cluster, Node};
 
@@ -35,9 +35,16 @@ pub fn reported_loss(cluster: &Cluster) -> Option<DataLoss> {
     loss_of(cluster, Node::is_rejoining)
 }
 
+/// Reports whether empty founders still wait for each other, as servers do. They vote as little as wiped nodes, but have lost nothing.
+pub(crate) fn is_being_founded(cluster: &Cluster) -> bool {
+    use EmptyDisk::{Unknown, UnknownGuessing, UnknownStanding};
+    let is_unsure = |node: &Node| matches!(node.empty_disk, Unknown | UnknownGuessing | UnknownStanding);
+    cluster.nodes().any(is_unsure) && cluster.nodes().all(|node| node.last_index() == LogIndex::ZERO)
+}
+
 fn loss_of(cluster: &Cluster, has_lost_data: fn(&Node) -> bool) -> Option<DataLoss> {
     // A leader can still tell a node that its admission is committed.
-    if cluster.nodes().any(|node| node.role() == Some(Role::Leader)) {
+    if cluster.nodes().any(|node| node.role() == Some(Role::Leader)) || is_being_founded(cluster) {
         return None;
     }
     let has_data = |id| !cluster.node(id).is_some_and(has_lost_data);
@@ -91,6 +98,19 @@ mod tests {
             });
         }
         cluster
+    }
+
+    #[test]
+    fn founders_that_wait_for_each_other_have_lost_nothing() {
+        for (wiped, empty_disk, is_loss) in [
+            (4, EmptyDisk::Unknown, false),
+            (4, EmptyDisk::Wiped, true),
+            (3, EmptyDisk::Unknown, true),
+        ] {
+            let mut cluster = four(wiped, Storage::Opfs);
+            (1..=4).for_each(|id| cluster.set(NodeId(id), |node| node.empty_disk = empty_disk));
+            assert_eq!(data_loss(&cluster).is_some(), is_loss, "{wiped} {empty_disk:?}");
+        }
     }
 
     #[test]

@@ -131,6 +131,12 @@ impl Model {
                 self.rollback.resumes.push((id, from));
             }
             if !node.runs {
+                if let Some(disk) = node.disk {
+                    self.live.set(id, |known| {
+                        (known.status, known.snapshot_index, known.log) =
+                            (disk.status, disk.log.from.prev(), disk.log.entries)
+                    });
+                }
                 continue;
             }
             self.rollback.awaited.push(id);

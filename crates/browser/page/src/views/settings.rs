@@ -19,7 +19,7 @@ use crate::shell::nodes::other_cluster;
 use crate::shell::signals::signals;
 use crate::state::settings::{NUMBERS, Settings as Chosen};
 use extensions::ExtensionSettings;
-use language_choice::LanguageChoice;
+use language_choice::{LanguageChoice, reload_warning};
 
 /// With this delay, a round trip outlasts the paper's timers even if the nodes stretch them as far as they can.
 const VERY_SLOW_MS: f64 = 1_600.0;
@@ -121,7 +121,10 @@ fn PageSettings() -> impl IntoView {
             </select>
             <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || other_cluster::change_founders(chosen.get_untracked()))>"Change"</button>
         </label>
-        <p class="hint" hidden=flag(move |_| chosen.get() == here)>"The page reloads with another cluster of this size, and this one keeps its logs. To grow or shrink this one, use the card of a node (⋯)."</p>
+        <p class="hint" hidden=flag(move |_| chosen.get() == here)>
+            <span>{widgets::text(|model| reload_warning(model).unwrap_or("The page reloads with another cluster of this size, and this one keeps its logs.").to_owned())}</span>" "
+            <span>"To grow or shrink this one, use the card of a node (⋯)."</span>
+        </p>
         <label class="row" title="After each of your actions, the cluster runs slowly until the consequence has ended."><span>"Slow motion"</span>
             <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| signals().tempo.get() != Tempo::Full
                 on:change=widgets::on(|event| send(Command::SetTempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full }))) />

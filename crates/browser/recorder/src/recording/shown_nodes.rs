@@ -58,7 +58,8 @@ pub(crate) fn nodes(
     moment.nodes.iter().map(shown).collect()
 }
 
-fn described(id: NodeId, node: &Node) -> ShownNode {
+/// Describes a node as if it ran.
+pub(crate) fn described(id: NodeId, node: &Node) -> ShownNode {
     let view = node.view();
     let from = view.log.len().saturating_sub(ENTRIES_SHOWN_MAX);
     ShownNode {
@@ -76,6 +77,7 @@ fn described(id: NodeId, node: &Node) -> ShownNode {
         links: node.links().collect(),
         arriving: node.arriving().collect(),
         changed: Vec::new(),
+        empty_disk: node.options().empty_disk,
     }
 }
 

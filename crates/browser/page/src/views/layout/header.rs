@@ -45,7 +45,7 @@ fn Circumstances() -> impl IntoView {
     let is_forgetful = |model: &Model| model.shown().are_processes() && model.shown().nodes().any(Node::is_in_memory);
     // The folded page says it only before the first action.
     let why_in_tab = |model: &Model| {
-        let is_due = !model.has_person_acted() || model.is_unfolded(Part::Tools);
+        let is_due = !model.shows_past() && (!model.has_person_acted() || model.is_unfolded(Part::Tools));
         model.shown().nodes().find_map(|node| match &node.storage {
             Some(Storage::Tab { why }) if is_due => Some(why.clone()),
             _ => None,
@@ -54,7 +54,7 @@ fn Circumstances() -> impl IntoView {
     view! {
         <div class="circumstances">
             <span class="pill storage" hidden=flag(move |model| why_in_tab(model).is_none())
-                title=text(move |model| why_in_tab(model).unwrap_or_default())>"disks in memory: a reload starts afresh"</span>
+                title=text(move |model| why_in_tab(model).unwrap_or_default())>"in memory: a reload starts afresh"</span>
             <span class="pill warn storage" hidden=flag(move |model| !is_forgetful(model))
                 title="This is set in cluster.toml">"logs in memory: a crash erases them"</span>
             <span class="pill processes" hidden=flag(|model| !model.shown().are_processes())

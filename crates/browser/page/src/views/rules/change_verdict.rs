@@ -2,6 +2,7 @@
 
 use leptos::prelude::*;
 use page_protocol::{ChangeCost, ChangeOfRaft, LIVE, SearchedRuns, SearchedStates, VerdictKind};
+use trace::Guarantee;
 
 use super::open;
 use crate::model::searches::{Row, RulesCommand, SearchCommand};
@@ -129,9 +130,26 @@ pub(crate) fn RunVerdict() -> impl IntoView {
                 }
             });
             let name = if matches!(change, ChangeOfRaft::Edits(_)) { "An edited run" } else { "A run with a rule off" };
-            let head = if is_found { headline() } else { view! { <h3>{name}</h3> }.into_any() };
+            let head = if is_found { headline() } else { view! { <h3>{widgets::text(move |model| verdict_of_link(model).unwrap_or(name).to_owned())}</h3> }.into_any() };
             view! { <div class="change-verdict" role="group" aria-label="Verdict">{head}{code(change)}{found}</div> }.into_any()
         })
+    }
+}
+
+/// Returns the verdict that the run of a link or a saved page proves by itself.
+fn verdict_of_link(model: &Model) -> Option<&'static str> {
+    signals().panel.track();
+    let (run, _) = model.shared_run()?.start?;
+    let violation = model
+        .panel()
+        .verdict
+        .violation
+        .as_ref()
+        .filter(|_| run == model.shown_run())?;
+    match violation.guarantee {
+        Guarantee::ElectionSafety | Guarantee::StateMachineSafety | Guarantee::Linearizable => Some("Unsafe."),
+        Guarantee::CommitsInTime | Guarantee::ElectsInTime => Some("Stuck."),
+        _ => None,
     }
 }
 
@@ -197,7 +215,7 @@ fn try_it(change: ChangeOfRaft, is_found: bool) {
         ),
         None => {
             let violation = model().panel().verdict.violation.clone();
-            let is_stuck = violation.is_some_and(|it| it.guarantee == trace::Guarantee::CommitsInTime);
+            let is_stuck = violation.is_some_and(|it| it.guarantee == Guarantee::CommitsInTime);
             (model().shown().nodes().count() as u8, is_stuck)
         }
     };

@@ -2,10 +2,17 @@
 
 use leptos::prelude::*;
 
+use crate::model::Model;
 use crate::shell::browser::{self, site_files};
 use crate::shell::host::notify;
 use crate::shell::language;
 use crate::views::common::widgets::{self, act, flag};
+
+/// Returns the warning beside a setting that reloads the page, if a reload deletes the cluster.
+pub(super) fn reload_warning(model: &Model) -> Option<&'static str> {
+    let is_in_tab = model.home().in_memory.is_some() && browser::processes().is_none();
+    is_in_tab.then_some("This reloads the page. Its disks are in memory, so their items are deleted.")
+}
 
 /// A list of the languages. A button applies the choice, because an arrow key in the list must not reload the page.
 #[component]
@@ -31,5 +38,8 @@ pub(crate) fn LanguageChoice() -> impl IntoView {
             <button id="apply-language" title="Reload the page in this language"
                 disabled=flag(move |_| chosen.get() == site_files::language()) on:click=apply>"Apply"</button>
         </label>
+        <p class="hint" hidden=flag(move |model| chosen.get() == site_files::language() || reload_warning(model).is_none())>
+            {widgets::text(|model| reload_warning(model).unwrap_or_default().to_owned())}
+        </p>
     }
 }

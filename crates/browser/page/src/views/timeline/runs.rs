@@ -54,7 +54,7 @@ fn Row() -> impl IntoView {
         <Clusters />
         <Branch />
         <span class="kept" role="note"
-            title="How much of this run is stored, and how much memory this takes. When the memory is full, the oldest part is dropped. Branches, notes and opened runs are also saved in this browser, up to 16 MB, so a reload keeps them.">
+            title="How much of this run is stored, and how much memory this takes. When the memory is full, the oldest part is dropped. Unless the disks are in memory, branches, notes and opened runs are also saved, up to 16 MB, so a reload keeps them.">
             {panel_text(|panel| panel.retained.to_string())}
         </span>
         <button class="legend-button" data-do="legend" on:click=act(|| dialog::open(dialog::LEGEND))>"Legend"</button>

@@ -173,7 +173,7 @@ fn a_rollback_to_just_before_a_click_drops_what_that_click_has_cut_short() {
 }
 
 #[test]
-fn a_node_that_is_down_since_a_rollback_is_shown_empty_after_its_wipe() {
+fn a_node_that_is_down_since_a_rollback_is_shown_with_its_log_until_its_wipe() {
     let mut page = Page::calm(0, 3);
     page.send(Command::SetTempo(Tempo::Full));
     let id = NodeId(2);
@@ -181,7 +181,11 @@ fn a_node_that_is_down_since_a_rollback_is_shown_empty_after_its_wipe() {
     page.wait(1_000.0);
     let at = page.model.now();
     look_at(&mut page, at);
+    let log = |page: &Page| page.model.live().node(id).unwrap().log.clone();
+    let before = log(&page);
+    assert_ne!(before, []);
     confirm(&mut page, ConfirmableAction::GoLive);
+    assert_eq!(log(&page), before);
     page.send(UserAction::Wipe(id));
     page.wait(1_000.0);
     let at = page.model.now();

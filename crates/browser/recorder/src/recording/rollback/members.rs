@@ -8,6 +8,7 @@ use story::ToldAct;
 use trace::tape::ClusterAt;
 
 use super::Recording;
+use crate::recording::shown_nodes::described;
 use crate::run::Run;
 
 impl Recording {
@@ -36,6 +37,7 @@ impl Recording {
                 ..options.clone()
             },
             from: None,
+            disk: last.as_ref().map(|node| Box::new(described(*id, node))),
         };
         let mut resumed: Vec<Resumed> = moment.nodes.iter().zip(&down).map(resumed).collect();
         for member in &mut resumed {
