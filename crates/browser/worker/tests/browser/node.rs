@@ -295,9 +295,11 @@ async fn without_files_a_flush_ends_only_when_the_keeper_has_answered() {
     node.keeper.set_onmessage(Some(&counting));
     node.send(&ToNode::Boot(Box::new(boot(1, 1, None))));
     assert!(matches!(node.booted().await.0, Storage::Tab { .. }));
-    let has_voted =
-        |report: &node::protocol::Report| (report.status.term.0 > 1).then_some(report.status.durable_hard_state.term);
-    assert_eq!(node.reports("a second election", has_voted).await.0, 0);
+    // A single node would lead as soon as its vote is flushed.
+    node.reports("vote", |report| report.status.voted_for).await;
+    node.send(&ToNode::Describe { request: RequestId(1) });
+    let is_answer = |message: &FromNode| matches!(message, FromNode::Recorded { .. }).then_some(());
+    node.wait_for("answer in a later turn", is_answer).await;
     assert!(!node.has_received(|message| matches!(message, FromNode::Leading { .. }).then_some(())));
 
     node.keeper.set_onmessage(answering.as_ref());
