@@ -187,16 +187,16 @@ fn a_removed_node_shows_its_log_after_a_recovery_from_it() {
 }
 
 #[test]
-fn logs_in_memory_are_recovered_without_a_question() {
+fn logs_in_the_tab_need_no_recovery_after_the_crash_of_a_majority() {
     drive_site(&Site::over_plain_http(), "?nodes=3", |page| {
         push_to_first_node(page);
         page.crash(2);
         page.crash(3);
         page.restart(2);
-        page.shows_within(30.0, ".notices", "the log of Node 1");
         page.leader_within(20.0);
         page.restart(3);
         assert_eq!(page.pop_all(1), [99]);
-        assert_eq!(page.text(".verdict.bad"), "");
+        assert_eq!(page.text(".verdict.bad, .notices"), "");
+        assert_eq!(page.eval("return (await ftqueue.status()).epoch"), 0);
     });
 }
