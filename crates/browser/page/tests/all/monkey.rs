@@ -183,12 +183,12 @@ fn seeds(usual: &str) -> Range<u64> {
     first.parse().unwrap()..end.parse().unwrap()
 }
 
-/// Makes the visits whose seeds leave this remainder. Each half is a test of its own, so that two processors share them.
-fn make_visits(half: u64) {
+/// Makes the visits whose seeds leave this remainder. Each quarter is a test of its own, so that several processors share them.
+fn make_visits(quarter: u64) {
     let seeds = seeds(sweep::size("0..8", "0..1000"));
     let count = seeds.clone().count();
     let (mut seen, mut failed) = (BTreeSet::new(), Vec::new());
-    for seed in seeds.filter(|seed| seed % 2 == half) {
+    for seed in seeds.filter(|seed| seed % 4 == quarter) {
         match std::panic::catch_unwind(|| visit(seed, count == 1)) {
             Ok(own) => seen.extend(own),
             Err(_) => {
@@ -220,11 +220,21 @@ fn make_visits(half: u64) {
 }
 
 #[test]
-fn the_page_keeps_its_promises_in_the_even_visits() {
+fn the_page_keeps_its_promises_in_the_first_quarter_of_the_visits() {
     make_visits(0);
 }
 
 #[test]
-fn the_page_keeps_its_promises_in_the_odd_visits() {
+fn the_page_keeps_its_promises_in_the_second_quarter_of_the_visits() {
     make_visits(1);
+}
+
+#[test]
+fn the_page_keeps_its_promises_in_the_third_quarter_of_the_visits() {
+    make_visits(2);
+}
+
+#[test]
+fn the_page_keeps_its_promises_in_the_last_quarter_of_the_visits() {
+    make_visits(3);
 }
