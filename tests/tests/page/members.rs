@@ -222,6 +222,7 @@ fn fifteen_nodes_run_and_no_panel_moves_for_them() {
             }).map((it) => it.ariaLabel)";
         assert_eq!(page.eval(covered), json!([]));
         page.become_phone();
-        assert_eq!(page.eval(covered), json!([]), "on a phone");
+        // *You* glide to a free place in the smaller ring.
+        wait_until(10.0, "nothing is covered on a phone", || page.eval(covered) == json!([]));
     });
 }
