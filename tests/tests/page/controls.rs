@@ -289,6 +289,35 @@ fn timers_that_never_elect_are_changed_and_doubtful_ones_get_a_warning(page: &Pa
     restore_defaults(page);
 }
 
+/// The settings for a storm of elections, which the extensions would end.
+const STORM: &str = "?speed=10&election_min=10&election_max=12&heartbeat=1&prevote=0&check_quorum=0&stretch_timeouts=0&leave_stalled_disk=0";
+
+#[test]
+fn nodes_do_not_bury_a_slow_page_under_their_reports() {
+    let stamp = "const post = self.postMessage.bind(self);
+        self.postMessage = (parcel, ...more) => post(Object.assign(parcel, { posted: Date.now() }), ...more);";
+    drive_site(&Site::with_worker_script("stamped", stamp), STORM, |page| {
+        let all_are_beyond = |term: u64| page.status().nodes.iter().all(|node| node.term > term);
+        wait_until(20.0, "the storm", || all_are_beyond(3));
+        let (piled_up, term): (u32, u64) = serde_json::from_value(page.eval(
+            "const began = Date.now(), ended = began + 5000, waited = new Set(), readers = new Set();
+             const { get } = Object.getOwnPropertyDescriptor(MessageEvent.prototype, 'data');
+             Object.defineProperty(MessageEvent.prototype, 'data', { get() {
+               const parcel = get.call(this);
+               if (parcel?.posted > ended) readers.add(this.target);
+               else if (parcel?.posted > began) waited.add(parcel);
+               return parcel;
+             } });
+             while (Date.now() < ended);
+             while (readers.size < 5) await new Promise((done) => setTimeout(done, 10));
+             return [waited.size, Math.max(...(await ftqueue.status()).nodes.map((node) => node.term))];",
+        ))
+        .unwrap();
+        assert!((1..5 * 80).contains(&piled_up), "{piled_up} messages have waited");
+        wait_until(20.0, "every node reports again", || all_are_beyond(term));
+    });
+}
+
 /// At ten times the speed, the shortest timers run out again and again while a disk works. The nodes must still receive
 /// the page's messages: back in real time, they run at the right speed, keep reporting, and elect a leader as soon as
 /// the links allow it.
@@ -318,9 +347,7 @@ fn the_shortest_timers_at_the_highest_speed_leave_every_node_able_to_hear() {
           return flushed;
         };";
     let site = Site::with_worker_script("two-ms", script);
-    // The extensions would end the storm of elections that this test needs.
-    let query = "?speed=10&election_min=10&election_max=12&heartbeat=1&prevote=0&check_quorum=0&stretch_timeouts=0&leave_stalled_disk=0";
-    drive_site(&site, query, |page| {
+    drive_site(&site, STORM, |page| {
         let report = |seconds_max: f64, page: &Page| {
             let before = page.status();
             wait_until(seconds_max, "every node reports another term", || {

@@ -25,6 +25,7 @@ use web_sys::MessagePort;
 use crate::keeper::Keeper;
 use crate::platform::WorkerPlatform;
 use crate::port::{self, Ports};
+use crate::receipts::Receipts;
 use crate::scheduler::LoopScheduler;
 use crate::scope;
 use crate::storage::{self, StorageError, WorkerDisk};
@@ -40,6 +41,7 @@ pub struct Host {
     flushed: Cell<bool>,
     /// The time of the page's last roll call, until it is answered.
     roll_call: Cell<Option<Instant>>,
+    receipts: Rc<Receipts>,
     send: Box<dyn Fn(Batch<FromNode>)>,
 }
 
@@ -58,6 +60,11 @@ enum Stage {
 impl Host {
     /// Creates a host that waits for [`ToNode::Boot`] and sends its messages to the page with `send`.
     pub fn new(send: impl Fn(Batch<FromNode>) + 'static) -> Rc<Host> {
+        Host::with_receipts(send, Rc::default())
+    }
+
+    /// Like [`Host::new`], but the node holds its reports back while `receipts` says that the page is behind.
+    pub(crate) fn with_receipts(send: impl Fn(Batch<FromNode>) + 'static, receipts: Rc<Receipts>) -> Rc<Host> {
         Rc::new_cyclic(|this: &Weak<Host>| {
             let host = this.clone();
             let run = move || {
@@ -74,6 +81,7 @@ impl Host {
                 scheduler: LoopScheduler::new(run, needs_messages),
                 flushed: Cell::new(false),
                 roll_call: Cell::new(None),
+                receipts,
                 send: Box::new(send),
             }
         })
@@ -201,6 +209,7 @@ impl Host {
     fn run_turn(&self) {
         let next = match &mut *self.stage.borrow_mut() {
             Stage::Running(run_loop) => {
+                run_loop.holds_reports = self.receipts.is_page_behind();
                 let mut arrivals = self.arrivals.take();
                 let next = run_loop.turn(arrivals.drain(..), &self.send);
                 // Nothing can arrive during a turn, so the buffer can be reused.
@@ -221,7 +230,7 @@ impl Host {
             }
             _ => return,
         };
-        if let Some(late_ms) = self.scheduler.end_turn() {
+        if let Some(late_ms) = self.scheduler.end_turn().filter(|_| !self.receipts.is_page_behind()) {
             let wall_us = (late_ms * 1000.0) as u64;
             (self.send)(Batch::of(Instant(0), FromNode::Late { wall_us }));
         }

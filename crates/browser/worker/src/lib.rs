@@ -13,6 +13,7 @@ pub mod host;
 pub mod keeper;
 pub mod platform;
 pub mod port;
+mod receipts;
 mod reports;
 pub mod scheduler;
 pub mod scope;
@@ -30,6 +31,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::MessageEvent;
 
 use crate::host::Host;
+use crate::receipts::Receipts;
 use crate::reports::Reports;
 
 /// A hash of the sources of this build. The page compares it with its own, so that page and Workers always fit together.
@@ -44,34 +46,35 @@ pub fn start_node() {
     panic::set_hook(Box::new(|panic| {
         console_error_panic_hook::hook(panic);
         let message = panic.to_string();
-        send(&Batch::of(Instant(0), FromNode::Died { message }));
+        send(&Batch::of(Instant(0), FromNode::Died { message }), None);
         scope::global().close();
     }));
     let reports = Rc::new(RefCell::new(Reports::default()));
-    let passing = Rc::clone(&reports);
-    let host = Host::new(move |batch| {
-        passing
-            .borrow_mut()
-            .take(batch, scope::wall_ms())
-            .iter()
-            .flatten()
-            .for_each(send);
-    });
-    listen(host, reports);
+    let receipts = Rc::new(Receipts::default());
+    let (passing, counting) = (Rc::clone(&reports), Rc::clone(&receipts));
+    let pass = move |batch| {
+        for batch in passing.borrow_mut().take(batch, scope::wall_ms()).iter().flatten() {
+            send(batch, counting.count());
+        }
+    };
+    listen(Host::with_receipts(pass, Rc::clone(&receipts)), reports, receipts);
     let ready = FromNode::Ready {
         build: BUILD.to_string(),
         wall_ms: scope::own_wall_ms(),
         boot: None,
     };
-    send(&Batch::of(Instant(0), ready));
+    send(&Batch::of(Instant(0), ready), None);
 }
 
 /// Passes the page's messages to the host for as long as the Worker lives.
-fn listen(host: Rc<Host>, reports: Rc<RefCell<Reports>>) {
+fn listen(host: Rc<Host>, reports: Rc<RefCell<Reports>>, receipts: Rc<Receipts>) {
     let receive = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         let parcel = event.data();
         if let Some(batch) = reports.borrow_mut().set_page_dozes(port::page_dozes(&parcel)) {
-            send(&batch);
+            send(&batch, receipts.count());
+        }
+        if let Some(number) = port::receipt(&parcel) {
+            receipts.confirm(number);
         }
         host.handle_message(&parcel);
     });
@@ -79,8 +82,11 @@ fn listen(host: Rc<Host>, reports: Rc<RefCell<Reports>>) {
     receive.forget();
 }
 
-fn send(batch: &Batch<FromNode>) {
+fn send(batch: &Batch<FromNode>, receipt: Option<u32>) {
     let parcel = port::parcel(&node::codec::encode(batch));
+    if let Some(number) = receipt {
+        port::note_receipt(&parcel, number);
+    }
     // A browser can drop what a terminated Worker has posted to a port. With this number, the recorder notices that.
     let _ = js_sys::Reflect::set(&parcel, &"segments".into(), &platform::segments_posted().into());
     // While the Worker is being terminated, its page may be gone. The message is not needed then.

@@ -108,6 +108,10 @@ extern "C" {
     fn roll_call(this: &Parcel) -> JsValue;
     #[wasm_bindgen(method, setter)]
     fn set_roll_call(this: &Parcel, is_one: bool);
+    #[wasm_bindgen(method, getter, js_name = receipt)]
+    fn receipt_number(this: &Parcel) -> JsValue;
+    #[wasm_bindgen(method, setter)]
+    fn set_receipt(this: &Parcel, number: f64);
 }
 
 /// Wraps bytes in the object in which they travel between a page and a Worker.
@@ -137,6 +141,17 @@ pub fn note_roll_call(parcel: &Object) {
 /// Reports whether a [`parcel`] is a roll call.
 pub(crate) fn is_roll_call(parcel: &JsValue) -> bool {
     parcel.is_object() && parcel.unchecked_ref::<Parcel>().roll_call().is_truthy()
+}
+
+/// Notes a number in a [`parcel`]. A Worker asks for a receipt in this way, and the page answers with the same number.
+pub fn note_receipt(parcel: &Object, number: u32) {
+    parcel.unchecked_ref::<Parcel>().set_receipt(number.into());
+}
+
+/// Returns the number of [`note_receipt`], if a [`parcel`] has one.
+pub fn receipt(parcel: &JsValue) -> Option<u32> {
+    let parcel: &Parcel = parcel.is_object().then(|| parcel.unchecked_ref())?;
+    parcel.receipt_number().as_f64().map(|number| number as u32)
 }
 
 /// Returns the bytes in a [`parcel`], and the port that was transferred with them.

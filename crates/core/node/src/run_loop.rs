@@ -134,6 +134,8 @@ pub struct RunLoop<P: Platform> {
     pub reported_wall_ms: f64,
     /// The time since which a marker waits in the outbox, in wall milliseconds. `None`: no marker waits.
     pub marker_wall_ms: Option<f64>,
+    /// Whether the observer cannot take reports now. The first one afterwards tells what has happened meanwhile.
+    pub holds_reports: bool,
     /// `Some` after [`RunLoop::report_each_step`].
     step_reports: Option<StepReports>,
 }
@@ -152,6 +154,7 @@ impl<P: Platform> RunLoop<P> {
             synced: None,
             reported_wall_ms: 0.0,
             marker_wall_ms: None,
+            holds_reports: false,
             step_reports: None,
         }
     }
@@ -164,6 +167,7 @@ impl<P: Platform> RunLoop<P> {
 
     fn report_step(&mut self) {
         if let Some(reports) = &mut self.step_reports
+            && !self.holds_reports
             && self.node.has_urgent_news()
             && reports.allows(self.platform.wall_ms(), self.node.view().role)
             && let Some(report) = self.node.take_report(self.node.now())
@@ -383,7 +387,7 @@ impl<P: Platform> RunLoop<P> {
 
     /// Adds a report to the messages. If the last report is too recent, returns when the next is due, in wall milliseconds.
     fn report(&mut self) -> Option<f64> {
-        if !self.node.has_news() {
+        if self.holds_reports || !self.node.has_news() {
             return None;
         }
         let wall_ms = self.platform.wall_ms();

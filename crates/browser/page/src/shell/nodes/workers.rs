@@ -69,6 +69,11 @@ fn try_to_start(id: NodeId) -> Result<(), JsValue> {
 }
 
 fn receive(id: NodeId, data: &JsValue) {
+    if let Some(number) = worker::port::receipt(data) {
+        let parcel = parcel(&empty_batch(Instant(0)));
+        worker::port::note_receipt(&parcel, number);
+        post_parcel(id, &parcel, &[]);
+    }
     let segments = browser::get(data, "segments").as_f64().unwrap_or_default() as u32;
     match decode(data) {
         Ok(batch) => host::input(Input::Node { id, batch, segments }),
