@@ -223,6 +223,8 @@ fn fifteen_nodes_run_and_no_panel_moves_for_them() {
         assert_eq!(page.eval(covered), json!([]));
         page.become_phone();
         // *You* glide to a free place in the smaller ring.
-        wait_until(10.0, "nothing is covered on a phone", || page.eval(covered) == json!([]));
+        wait_until(10.0, "nothing is covered on a phone", || {
+            page.eval(covered) == json!([])
+        });
     });
 }

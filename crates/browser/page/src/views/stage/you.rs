@@ -255,12 +255,8 @@ fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
     };
     let mut room = Room::around(&ring, ".node-more, .side-size");
     room.avoid_corners(&ring);
-    let free = room.take(
-        (wanted.0 * stage_px, wanted.1 * stage_px),
-        half,
-        stage_px / 3.0,
-        &is_allowed,
-    );
+    // In a crowded ring, the nearest free place can be far away. The line still leads to the node.
+    let free = room.take((wanted.0 * stage_px, wanted.1 * stage_px), half, stage_px, &is_allowed);
     Some(free.map_or(wanted, in_parts))
 }
 
