@@ -19,9 +19,15 @@ function loadFrom(read) {
   const linked = new Map();
   /** @type {Map<string, string>} The functions that a module passes on to those which it imports itself. */
   const passedOn = new Map();
+  /** @type {(text: string) => string} */
+  const asBlob = (text) => URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
+  /** @type {(text: string) => string} */
+  const asData = (text) => `data:text/javascript,${encodeURIComponent(text)}`;
+  // In a file, WebKit lets no Worker import a blob. There, the address contains the whole module.
+  const addressOf = import(asBlob("")).then(() => asBlob, () => asData);
 
   /**
-   * Returns the address of a blob with a module, in which the addresses of other modules are those of blobs, too.
+   * Returns an address that has a module, in which the other modules have such addresses, too.
    * @param {string} name
    * @param {string[]} importers The modules that wait for this one.
    * @returns {Promise<string>}
@@ -40,7 +46,7 @@ function loadFrom(read) {
       } else text = text.replace(statement, `${beginning}"${await link(other, [...importers, name])}"`);
     }
     text = text.replaceAll("import.meta.url", JSON.stringify(folder + name)).replaceAll('import("./', 'savedPage.import("./');
-    return URL.createObjectURL(new Blob([text, passedOn.get(name) ?? ""], { type: "text/javascript" }));
+    return (await addressOf)(text + (passedOn.get(name) ?? ""));
   }
 
   /** @type {typeof rewrite} */
@@ -124,6 +130,16 @@ function replaceWorkers(read) {
 }
 
 /**
+ * The file's policy allows scripts from `data:` addresses, which only WebKit needs. Elsewhere, a second policy takes that back.
+ * @returns {void}
+ */
+function tightenPolicy() {
+  if (navigator.vendor === "Apple Computer, Inc.") return;
+  const policy = { httpEquiv: "Content-Security-Policy", content: "script-src blob: 'wasm-unsafe-eval'" };
+  document.head.append(Object.assign(document.createElement("meta"), policy));
+}
+
+/**
  * Says why the file does not open.
  * @param {"cut" | "damaged" | "old"} cause
  * @returns {void}
@@ -173,6 +189,7 @@ function enterAddress(saved) {
 
 /** @returns {Promise<void>} */
 async function openFile() {
+  tightenPolicy();
   if (!document.getElementById("end-of-file")) return refuse("cut");
   if (typeof DecompressionStream !== "function") return refuse("old");
   const blocks = new Map([...document.querySelectorAll("script[data-file]")].map((block) => [block.getAttribute("data-file") ?? "", block]));

@@ -156,6 +156,8 @@ fn what_a_person_wrote_stays_text_in_a_file_with_logs() {
         page.load(&file_with("logs.html", &html));
         page.shows_within(60.0, ".first-answer .first-line", &answer);
         let tried = "try { document.body.append(Object.assign(document.createElement('script'), { textContent: 'window.ran = 1' })); } catch {}
+                     const script = { src: 'data:text/javascript,window.ran = 2' };
+                     await new Promise((onload, onerror) => document.body.append(Object.assign(document.createElement('script'), script, { onload, onerror }))).catch(() => {});
                      return [window.ran ?? 0, document.images.length];";
         assert_eq!(page.eval(tried), serde_json::json!([0, 0]));
     });

@@ -31,6 +31,8 @@ pub(crate) fn presses(page: &Page, does: &str) {
 
 /// Types into the field with this name.
 pub(crate) fn says(page: &Page, field: &str, text: &str) {
+    // The code of some fields is loaded after the first screen.
+    page.find(&format!("[data-say={field}]"));
     page.eval(&format!(
         "const field = document.querySelector('[data-say=\"{field}\"]'); field.value = '{text}';
          field.dispatchEvent(new Event('change', {{ bubbles: true }}));"

@@ -63,11 +63,13 @@ pub fn meta() -> String {
 /// Returns the `meta` element with the policy of a saved page, which has this one script and this one style sheet in its document.
 ///
 /// It allows no request at all. Other scripts and styles can only be blobs, which nothing but that script can make.
+/// WebKit's Workers need their scripts as `data:` addresses. In other browsers, that script forbids these before it loads anything.
 pub(crate) fn meta_of_saved_page(script: &str, style: &str) -> String {
     let [script, style] = [script, style].map(|text| STANDARD.encode(Sha256::digest(text)));
     meta_of(&format!(
-        "default-src 'none'; script-src 'sha256-{script}' blob: 'wasm-unsafe-eval'; worker-src blob:; style-src 'sha256-{style}' blob:; \
-         img-src data:; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types ftqueue saved"
+        "default-src 'none'; script-src 'sha256-{script}' blob: data: 'wasm-unsafe-eval'; worker-src blob:; \
+         style-src 'sha256-{style}' blob:; img-src data:; base-uri 'none'; form-action 'none'; \
+         require-trusted-types-for 'script'; trusted-types ftqueue saved"
     ))
 }
 
