@@ -130,6 +130,7 @@ fn a_file_saves_its_episode_its_lesson_and_its_comparison_again() {
         }
         let comparison = saved_from_share(page);
         page.load(&file_with("comparison.html", &comparison));
+        says(page, "#side-by-side[open]", "Without the rule");
         page.click("#side-by-side[open] [data-do=pair-skip]");
         says(page, ".pair-ending", "only more than half of all nodes can decide");
     });
