@@ -28,10 +28,10 @@ const WINDOW: (u32, u32) = (1440, 900);
 /// It is in cargo's target folder. On Ubuntu, browsers are snaps, which do not see the system's temporary folder.
 pub fn shared_path(name: &str) -> PathBuf {
     let program = std::env::current_exe().expect("the test program has a path");
-    // The program is in `target/debug/deps`.
+    // Cargo marks its target folder with this file. How deep the program lies in it is cargo's own matter.
     let folder = program
         .ancestors()
-        .nth(3)
+        .find(|folder| folder.join("CACHEDIR.TAG").is_file())
         .expect("it is in a target folder")
         .join("tmp");
     std::fs::create_dir_all(&folder).expect("the target folder can be written");

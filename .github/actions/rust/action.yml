@@ -4,7 +4,7 @@ description: Installs the Rust that the project was tested with, and lets all la
 inputs:
   toolchain:
     description: Another version or channel
-    default: "1.95.0"
+    default: "1.100.1"
 
 runs:
   using: composite

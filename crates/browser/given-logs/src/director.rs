@@ -58,7 +58,7 @@ impl<'a> Director<'a> {
                 && final_term(node).is_none_or(|term| term == seen.term)
                 && (seen.vote == node.vote || (node.vote.is_none() && !node.has_not_voted))
                 && node.commit.is_none_or(|commit| commit == seen.commit);
-            is_as_given.then_some(()).ok_or(DISAGREES)?;
+            is_as_given.ok_or(DISAGREES)?;
         }
         Ok(director)
     }

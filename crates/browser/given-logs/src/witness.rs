@@ -89,7 +89,7 @@ pub fn witness(given: &GivenLogs, ending: Ending) -> Result<Witness, String> {
         }
         director.go_on(&turns)?;
         let is_reached = |row| director.seen(row).is_ok_and(|node| node.log == future.logs[row]);
-        rows.clone().all(is_reached).then_some(()).ok_or(DISAGREES)?;
+        rows.clone().all(is_reached).ok_or(DISAGREES)?;
     }
 
     let count = director.moves.len();

@@ -292,7 +292,7 @@ fn stem(word: &str) -> &str {
         "entries" => "entry",
         "copies" => "copy",
         "reaches" => "reach",
-        _ => word.strip_suffix('s').unwrap_or(word),
+        _ => word.trim_suffix('s'),
     }
 }
 

@@ -90,7 +90,7 @@ fn first_episode(at: Instant, title: &str) -> Episode {
 pub fn missing_items(journal: &Journal, at: Instant, queue: Option<&QueueSummary>) -> Vec<i64> {
     let is_own = |qid: QueueId| queue.is_none_or(|queue| queue.qid == qid);
     let (mut open, mut items) = (Vec::<(u16, &Write)>::new(), Vec::new());
-    let mut taken = queue.map_or(Vec::new(), |queue| queue.items.clone());
+    let mut taken = queue.map_or_default(|queue| queue.items.clone());
     for (_, record) in journal.until(at) {
         match record {
             Record::Begun(_, client, Operation::Write(write)) if write.qid().is_some_and(is_own) => {

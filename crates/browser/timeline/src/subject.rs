@@ -61,9 +61,9 @@ impl Subject {
             Subject::Flight(flight) => {
                 let took = flight.ends.since(flight.sent);
                 let sent = seconds(flight.sent);
-                let again = flight.again.map_or(String::new(), |again| {
-                    format!(", and once more after {}", again.since(flight.sent))
-                });
+                let again = flight
+                    .again
+                    .map_or_default(|again| format!(", and once more after {}", again.since(flight.sent)));
                 match flight.end {
                     FlightEnd::Arrives => format!("sent at {sent}, arrives after {took}{again}"),
                     FlightEnd::Lost => format!("sent at {sent}, lost on the way"),

@@ -1,5 +1,6 @@
 //! The event index, the positions on the timeline, and the drawing.
 
+use std::assert_matches;
 use std::time::Instant as WallInstant;
 
 use ftqueue::Answer;
@@ -303,7 +304,7 @@ fn the_pointer_finds_what_is_painted() {
     let empty = scene.hit(&event_index, scene.x(ms(300)), layout.clients + 50.0);
     let Hit::Time(at) = empty else { panic!("{empty:?}") };
     assert!(at.since(ms(300)).0 < 1_000 && ms(300).since(at).0 < 1_000);
-    assert!(matches!(scene.hit(&event_index, LEFT + 500.0, 5.0), Hit::Overview(_)));
+    assert_matches!(scene.hit(&event_index, LEFT + 500.0, 5.0), Hit::Overview(_));
 }
 
 #[test]

@@ -35,6 +35,6 @@ fn linked() -> Result<WholeState, wasm_split_helpers::SplitLoaderError> {
 
 /// Returns the functions. In development, one module contains everything.
 #[cfg(not(feature = "split"))]
-async fn linked() -> Result<WholeState, std::convert::Infallible> {
+async fn linked() -> Result<WholeState, !> {
     Ok(WholeState::LINKED)
 }

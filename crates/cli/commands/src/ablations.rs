@@ -141,7 +141,7 @@ fn table(hunts: &[Hunt]) -> String {
             "| `{}` | {broken} | {} | {} | {} |\n",
             hunt.rule.name(),
             needed(&hunt.ordinary),
-            hunt.special.as_ref().map_or(String::new(), needed),
+            hunt.special.as_ref().map_or_default(needed),
             hunt.rule.paper()
         ));
     }

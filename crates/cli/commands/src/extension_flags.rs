@@ -63,7 +63,7 @@ pub(crate) fn features(text: &str) -> Result<Features, String> {
     text.split(',')
         .map(str::trim)
         .try_fold(Features::NONE, |features, word| {
-            let name = word.strip_prefix('-').unwrap_or(word);
+            let name = word.trim_prefix('-');
             match Feature::ALL.iter().find(|feature| feature.name() == name) {
                 Some(feature) if name == word || features.has(*feature) => Ok(features.with(*feature, name == word)),
                 Some(_) => Err(format!(

@@ -135,7 +135,7 @@ fn create(path: &Path) -> io::Result<Output> {
         }
     }
     let folder = match path.parent() {
-        Some(folder) if !folder.as_os_str().is_empty() => folder,
+        Some(folder) if !folder.is_empty() => folder,
         _ => Path::new("."),
     };
     // `create_new` gives the file the usual permissions. Otherwise, `tempfile` would make it private. An error does not name the temporary file.

@@ -71,7 +71,6 @@ pub struct Build {
 }
 
 /// Runs the command that the arguments of this process name.
-#[must_use]
 pub fn run(build: &Build) -> ExitCode {
     os::run_main(|| run_command(build))
 }
@@ -180,7 +179,7 @@ fn print_json_error(why: &str) {
 
 /// Returns the error itself as one line, without the usage that follows.
 fn first_paragraph(text: &str) -> String {
-    let text = text.strip_prefix("error: ").unwrap_or(text);
+    let text = text.trim_prefix("error: ");
     let lines: Vec<&str> = text
         .lines()
         .map(str::trim)

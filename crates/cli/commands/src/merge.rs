@@ -189,5 +189,5 @@ fn read(file: &Path) -> Result<String, String> {
     }
     // The `>` of Windows PowerShell writes UTF-16.
     let text = Encoding::detect(&bytes).decode(&bytes);
-    Ok(text.unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned()))
+    Ok(text.unwrap_or_else(|_| String::from_utf8_lossy_owned(bytes)))
 }

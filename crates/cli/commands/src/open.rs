@@ -186,7 +186,7 @@ fn find_link(text: &str) -> Option<Result<String, String>> {
     let (start, key) = IN_LINK.iter().filter_map(|key| Some((text.find(key)?, key))).min()?;
     let rest = &text[start + key.len()..];
     // A mail that is saved with its headers can have `=3D` instead of `=`. No run starts with these letters.
-    let rest = rest.strip_prefix("3D").unwrap_or(rest);
+    let rest = rest.trim_prefix("3D");
     let mut parts = Vec::new();
     for line in rest.lines() {
         // Quoted lines of a mail start with `>`.

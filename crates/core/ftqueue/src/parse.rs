@@ -181,7 +181,7 @@ impl Arguments<'_> {
 
 /// Reports whether the word is an integer of any size.
 fn is_integer(word: &str) -> bool {
-    let digits = word.strip_prefix(['+', '-']).unwrap_or(word);
+    let digits = word.trim_prefix(['+', '-']);
     !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
 

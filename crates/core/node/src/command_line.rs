@@ -39,12 +39,12 @@ pub fn completions(line: &str, queues: &[(Label, QueueId)]) -> Vec<Completion> {
     let mut words = before.split_whitespace();
     let candidates = match words.next() {
         None => names(),
-        Some(name) => OperationHelp::named(name).map_or_else(Vec::new, |operation| {
+        Some(name) => OperationHelp::named(name).map_or_default(|operation| {
             let position = words.count();
             let last = position + 1 == operation.arguments.len();
             let space = if last { "" } else { " " };
             let argument = operation.arguments.get(position);
-            argument.map_or_else(Vec::new, |argument| arguments(operation, *argument, queues, space))
+            argument.map_or_default(|argument| arguments(operation, *argument, queues, space))
         }),
     };
     let typed = typed.to_ascii_lowercase();

@@ -146,9 +146,7 @@ impl Files {
         if count > FILES_MAX {
             return Err(Problem::TooManyFiles(FILES_MAX));
         }
-        (bytes <= BYTES_MAX as u64)
-            .then_some(())
-            .ok_or(Problem::TooManyBytes(BYTES_MAX))
+        (bytes <= BYTES_MAX as u64).ok_or(Problem::TooManyBytes(BYTES_MAX))
     }
 
     /// Adds a file: text, text in gzip, or the result of [`Files::bundle`]. Anything else is left out, with a notice.
@@ -329,7 +327,7 @@ pub fn text_of(bytes: Vec<u8>) -> Option<String> {
             .for_each(|byte| *byte = b'\n');
         bytes = clean;
     }
-    Some(String::from_utf8(bytes).unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned()))
+    Some(String::from_utf8_lossy_owned(bytes))
 }
 
 /// Decodes UTF-16. Without a mark of byte order, each second byte of a log is zero.
@@ -344,17 +342,12 @@ fn from_utf16(bytes: &[u8]) -> Option<String> {
             * 4
             > sample.len() * 3
     };
-    let unit: fn([u8; 2]) -> u16 = match pairs.first()? {
-        [0xff, 0xfe] => u16::from_le_bytes,
-        [0xfe, 0xff] => u16::from_be_bytes,
-        _ if is_high(1) => u16::from_le_bytes,
-        _ if is_high(0) => u16::from_be_bytes,
+    let decode: fn(&[u8]) -> String = match pairs.first()? {
+        [0xff, 0xfe] => String::from_utf16le_lossy,
+        [0xfe, 0xff] => String::from_utf16be_lossy,
+        _ if is_high(1) => String::from_utf16le_lossy,
+        _ if is_high(0) => String::from_utf16be_lossy,
         _ => return None,
     };
-    let letters = char::decode_utf16(pairs.iter().copied().map(unit));
-    Some(
-        letters
-            .map(|letter| letter.unwrap_or(char::REPLACEMENT_CHARACTER))
-            .collect(),
-    )
+    Some(decode(pairs.as_flattened()))
 }

@@ -11,9 +11,7 @@ const ENDINGS: [&str; 7] = [".gz", ".log", ".txt", ".out", ".json", ".jsonl", ".
 pub(crate) fn short_names(files: &Files, which: &[u32]) -> Vec<String> {
     let parts_of = |file: &u32| {
         let name = files.all[*file as usize].name.as_str();
-        let name = ENDINGS
-            .iter()
-            .fold(name, |name, ending| name.strip_suffix(ending).unwrap_or(name));
+        let name = ENDINGS.iter().fold(name, |name, ending| name.trim_suffix(ending));
         name.split(['/', '\\']).collect::<Vec<_>>()
     };
     let mut paths: Vec<Vec<&str>> = which.iter().map(parts_of).collect();

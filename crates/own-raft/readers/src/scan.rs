@@ -28,7 +28,7 @@ impl<'a> Scan<'a> {
         self.bytes_done += bytes;
         let share = || (self.bytes_done as f64 / self.files.bytes().max(1) as f64).min(1.0);
         let goes_on = !count.is_multiple_of(LINES_A_REPORT) || (self.goes_on)(share());
-        goes_on.then_some(()).ok_or(Problem::Cancelled)
+        goes_on.ok_or(Problem::Cancelled)
     }
 
     /// Calls `read` with each line of a file.
@@ -116,5 +116,5 @@ pub(crate) fn drop_if_cut(builder: &mut Builder, first: usize) {
 
 /// Refuses too many events in all runs of a format together.
 pub(crate) fn check_events(count: usize) -> Result<(), TooLarge> {
-    (count <= EVENTS_MAX).then_some(()).ok_or(TooLarge::Events)
+    (count <= EVENTS_MAX).ok_or(TooLarge::Events)
 }

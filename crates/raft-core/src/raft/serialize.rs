@@ -49,9 +49,8 @@ impl Extension {
             RoleState::Leader(leader) => Some(leader),
             _ => None,
         };
-        let mut contacts: Vec<Contact> = leader.map_or_else(Vec::new, |leader| {
-            leader.peers.iter().map(|peer| peer.contact).collect()
-        });
+        let mut contacts: Vec<Contact> =
+            leader.map_or_default(|leader| leader.peers.iter().map(|peer| peer.contact).collect());
         if contacts.iter().all(|contact| *contact == Contact::default()) {
             contacts.clear();
         }

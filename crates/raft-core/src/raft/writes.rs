@@ -133,7 +133,7 @@ impl<M: Machine> Raft<M> {
             )
         };
         let hard_state = (write.is_snapshot || write.hard_state != old_hard_state).then_some(write.hard_state);
-        let append = append_from.map_or_else(Vec::new, |from| copied(self.log.tail(from)));
+        let append = append_from.map_or_default(|from| copied(self.log.tail(from)));
         self.reporter
             .report(out, Event::PersistRequested { sequence: write.id.sequence });
         out.persist

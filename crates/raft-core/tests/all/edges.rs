@@ -1,5 +1,7 @@
 //! Edge cases that random schedules and golden scripts seldom reach. A mutant that no test noticed led to most of these tests.
 
+use std::assert_matches;
+
 use crate::support::node::{Node, entry};
 use crate::support::world::{Journal, Out};
 use raft_core::{
@@ -88,10 +90,10 @@ fn a_candidate_of_an_older_term_is_refused() {
     let reason = VoteRefusal::StaleTerm { ours: Term(4) };
     let (candidate, term) = (NodeId(2), Term(3));
     assert_eq!(out.events, [Event::VoteRefused { candidate, term, reason }]);
-    assert!(matches!(
+    assert_matches!(
         node.receive(2, ask_vote(4, (9, 4))).events[0],
         Event::VoteGranted { term: Term(4), .. }
-    ));
+    );
 }
 
 #[test]

@@ -59,13 +59,9 @@ impl Runner for Script {
     fn run(&mut self, command: &Command, _: &Context) -> Result<String, Box<dyn Error>> {
         let mut lines = Vec::new();
         if let Err(error) = self.perform(command, &mut lines) {
-            match error.downcast::<Violation>() {
-                Ok(violation) => {
-                    self.violations += 1;
-                    lines.push(format!("!!! {violation}"));
-                }
-                Err(error) => return Err(error),
-            }
+            let violation = error.downcast::<Violation>()?;
+            self.violations += 1;
+            lines.push(format!("!!! {violation}"));
         }
         let trace = self
             .world
@@ -78,7 +74,7 @@ impl Runner for Script {
     /// Checks that a script with all rules violates nothing, and that a script without a rule does. Without the no-op, a cluster
     /// only loses time.
     fn end_script(&mut self) -> Outcome {
-        let ablated = self.world.as_ref().map_or(Vec::new(), |world| world.rules.ablated());
+        let ablated = self.world.as_ref().map_or_default(|world| world.rules.ablated());
         match (&ablated[..], self.violations) {
             _ if self.without.is_some() => Ok(()),
             ([], 1..) => Err("a property was violated with all rules on".into()),
@@ -441,7 +437,7 @@ fn snapshot_text(snapshot: Option<&Snapshot>) -> String {
         let (index, term) = (snapshot.last_included_index, snapshot.last_included_term);
         format!("[snapshot up to {index}@{}] ", term.0)
     };
-    snapshot.map_or(String::new(), place)
+    snapshot.map_or_default(place)
 }
 
 fn texts(entries: &[Entry<String>]) -> String {

@@ -1,5 +1,7 @@
 //! Each decision of a node in a cluster whose logs are in memory. The tests of `cluster` recover whole clusters.
 
+use std::assert_matches;
+
 use raft_core::{
     AppendOutcome, Config, Configuration, EmptyDisk, Entry, Feature, IgnoreReason, Input, LogIndex, Message, NodeId,
     Options, Payload, PreVote, Rejoin, RejoinReply, RequestVote, Role, Standing, Term,
@@ -222,10 +224,10 @@ fn a_learner_shows_its_copy_and_leads_until_the_voters_have_it() {
     let mut learner = Node::booted(config(3), knowing(EmptyDisk::InMemory), disk);
     learner.append_of_2(1, (2, 1), Vec::new(), 2);
     let shown = learner.step(Input::Tick).messages;
-    assert!(matches!(
+    assert_matches!(
         shown[..],
         [(NodeId(2), Message::PreVote(_)), (NodeId(3), Message::PreVote(_))]
-    ));
+    );
 
     let term = Term(term_when_asked(&mut learner, 0));
     for voter in [2, 3] {

@@ -1,5 +1,7 @@
 //! Edge cases of timers, votes and pre-votes.
 
+use std::assert_matches;
+
 use raft_core::{
     AppendEntriesReply, AppendOutcome, Config, Duration, Event, Feature, IgnoreReason, Input, Instant, LeadershipEvent,
     LogIndex, Message, NodeId, PreVote, PreVoteReply, ReadRound, RequestVote, RequestVoteReply, Role, Term, Timing,
@@ -54,7 +56,7 @@ fn an_election_that_waits_for_entries_starts_when_they_are_written() {
     let mut node = follower(&[]);
     node.disk_held = true;
     node.append_of_2(1, (1, 1), vec![entry(1, "a")], 0);
-    assert!(matches!(node.ticks(1)[..], [Event::ElectionPutOff { .. }]));
+    assert_matches!(node.ticks(1)[..], [Event::ElectionPutOff { .. }]);
     node.wait(20);
     node.free_disk();
     assert_eq!(node.core.deadline(), node.now);

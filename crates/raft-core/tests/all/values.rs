@@ -1,5 +1,7 @@
 //! The plain values of the crate: their arithmetic, their texts and their bytes.
 
+use std::assert_matches;
+
 use raft_core::{
     Change, Configuration, Duration, EmptyDisk, Event, ExtendedConfig, Feature, Features, Input, LeadershipEvent,
     MembershipEvent, NodeId, Revision, Rules, Standing, Term, Timing, TimingWarning,
@@ -95,7 +97,7 @@ fn timeouts_must_spread_over_one_delay() {
     assert_eq!(timing.warning(Duration(10_000)), None);
     for (micros, text) in [(10_500, "10.5 ms"), (10_050, "10.05 ms"), (10_001, "10.001 ms")] {
         let warning = timing.warning(Duration(micros)).unwrap();
-        assert!(matches!(warning, TimingWarning::NarrowSpread { .. }));
+        assert_matches!(warning, TimingWarning::NarrowSpread { .. });
         assert!(warning.to_string().contains(text), "{warning}");
     }
 }

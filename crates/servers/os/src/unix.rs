@@ -21,11 +21,7 @@ pub fn is_root() -> bool {
 
 /// Returns the folder in which programs store the user's history.
 pub fn state_folder() -> Option<PathBuf> {
-    let folder = |name| {
-        env::var_os(name)
-            .map(PathBuf::from)
-            .filter(|folder| !folder.as_os_str().is_empty())
-    };
+    let folder = |name| env::var_os(name).map(PathBuf::from).filter(|folder| !folder.is_empty());
     folder("XDG_STATE_HOME").or_else(|| Some(folder("HOME")?.join(".local/state")))
 }
 

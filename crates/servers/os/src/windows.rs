@@ -293,7 +293,7 @@ pub fn end_descendants_on_signal() -> io::Result<()> {
 pub struct ProcessGroup {
     /// The first process of the group.
     pub leader: Child,
-    never: std::convert::Infallible,
+    never: !,
 }
 
 impl ProcessGroup {

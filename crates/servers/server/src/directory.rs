@@ -247,9 +247,7 @@ impl Directory {
     /// Checks that the process with this greeting still counts as the peer.
     pub(crate) fn check_counts(&self, peer: NodeId, greeting: &Greeting) -> Result<(), handshake::Refusal> {
         let counts = self.inner().gate.counts(peer, greeting.process());
-        counts
-            .then_some(())
-            .ok_or_else(|| handshake::Refusal(format!("another process is {peer} now")))
+        counts.ok_or_else(|| handshake::Refusal(format!("another process is {peer} now")))
     }
 
     /// Records why a peer does not take this process for the member. That holds until a leader does: the peer may be behind.

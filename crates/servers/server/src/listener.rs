@@ -1,6 +1,5 @@
 //! Accepts the connections of a node or a front end, within limits, and passes their HTTP requests to the routes.
 
-use std::convert::Infallible;
 use std::future::pending;
 use std::io;
 use std::pin::pin;
@@ -175,7 +174,7 @@ impl Server {
                     let close = HeaderValue::from_static("close");
                     response.headers_mut().insert(header::CONNECTION, close);
                 }
-                Ok::<_, Infallible>(response)
+                Ok::<_, !>(response)
             }
         });
         let mut http = http1::Builder::new();

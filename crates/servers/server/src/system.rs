@@ -88,14 +88,16 @@ impl Encoding {
     /// # Errors
     /// The text has bytes that are not UTF-8. The error names their line.
     pub fn decode(self, bytes: &[u8]) -> Result<String, String> {
+        let (units, _) = bytes.as_chunks::<2>();
         let text = match self {
             Encoding::Utf8 => str::from_utf8(bytes).map(str::to_owned).map_err(|error| {
                 let before = &bytes[..error.valid_up_to()];
                 let line = before.iter().filter(|byte| **byte == b'\n').count() + 1;
                 format!("line {line} has a character that is not UTF-8. Save the file as UTF-8")
             })?,
-            Encoding::Utf16Le => utf16(bytes, u16::from_le_bytes),
-            Encoding::Utf16Be => utf16(bytes, u16::from_be_bytes),
+            // Invalid characters are replaced, so a wrong name or number is refused where it is used.
+            Encoding::Utf16Le => String::from_utf16le_lossy(units.as_flattened()),
+            Encoding::Utf16Be => String::from_utf16be_lossy(units.as_flattened()),
         };
         let without_mark = text.strip_prefix('\u{feff}').map(str::to_owned);
         Ok(without_mark.unwrap_or(text))
@@ -158,20 +160,13 @@ impl<R: Read> Iterator for Lines<R> {
             }
         }
         let text = self.encoding.decode(&line);
-        Some(Ok(text.unwrap_or_else(|_| String::from_utf8_lossy(&line).into_owned())))
+        Some(Ok(text.unwrap_or_else(|_| String::from_utf8_lossy_owned(line))))
     }
-}
-
-/// Decodes UTF-16. Replaces invalid characters, so a wrong name or number is refused where it is used.
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
-    let (units, _) = bytes.as_chunks::<2>();
-    let units: Vec<u16> = units.iter().copied().map(unit).collect();
-    String::from_utf16_lossy(&units)
 }
 
 /// Returns the folder of a file. The parent of a bare file name is empty, and no system opens a folder of that name.
 pub(crate) fn folder_of(file: &Path) -> &Path {
-    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
+    let folder = file.parent().filter(|folder| !folder.is_empty());
     folder.unwrap_or(Path::new("."))
 }
 

@@ -110,7 +110,7 @@ impl<'a> Climb<'a> {
             done: self.done,
             stall: self.stall.as_ref(),
         };
-        (self.goes_on)(effort).then_some(()).ok_or(End::Stopped)
+        (self.goes_on)(effort).ok_or(End::Stopped)
     }
 
     /// Does work that asks often whether it may go on, and reports each time that the present search is still busy.

@@ -74,7 +74,7 @@ impl Found {
     /// Drops the states that were visited before, and checks the others.
     pub(crate) fn keep_new(&mut self, space: &Space) {
         let (width, mut kept) = (space.width(), 0);
-        let mut checked: HashSet<SmallVec<[u32; 4]>, RandomState> = HashSet::default();
+        let mut checked: HashSet<SmallVec<u32, 4>, RandomState> = HashSet::default();
         for position in self.candidates.new_positions() {
             let row = position * width..(position + 1) * width;
             let state = &self.states[row.clone()];

@@ -29,7 +29,7 @@ pub(crate) struct Effect {
     pub(crate) step: Step,
     /// The number of the node afterwards.
     pub(crate) host: u32,
-    pub(crate) sent: SmallVec<[Packet; 4]>,
+    pub(crate) sent: SmallVec<Packet, 4>,
     pub(crate) cost: Option<Cost>,
     /// See [`Done::flushes`].
     pub(crate) flushes: u8,
@@ -37,7 +37,7 @@ pub(crate) struct Effect {
     pub(crate) began_to_ask: bool,
     /// Whether the guarantees of the next state must be checked.
     pub(crate) changes_summary: bool,
-    pub(crate) milestones: SmallVec<[Milestone; 8]>,
+    pub(crate) milestones: SmallVec<Milestone, 8>,
     pub(crate) violation: Option<Box<Violation>>,
 }
 

@@ -359,6 +359,8 @@ impl std::error::Error for FileError {}
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use raft_core::{Duration, Timing};
 
     use super::*;
@@ -452,7 +454,7 @@ mod tests {
             vec![take_over; MOVES_MAX + 1],
         ] {
             scenario.moves = wrong;
-            assert!(matches!(read(&write(&scenario).unwrap()), Err(FileError::Absurd(_))));
+            assert_matches!(read(&write(&scenario).unwrap()), Err(FileError::Absurd(_)));
         }
     }
 

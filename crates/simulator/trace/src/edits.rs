@@ -118,7 +118,7 @@ fn body(edit: &Edit, argument: &dyn Fn(usize) -> String) -> String {
         };
         parts.push(part);
     }
-    parts.pop().map_or_else(String::new, |whole| whole.0)
+    parts.pop().map_or_default(|whole| whole.0)
 }
 
 fn joined(left: Part, operator: Operator, right: Part) -> Part {

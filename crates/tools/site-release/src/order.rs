@@ -4,7 +4,6 @@
 //! function only through the table or an export, so its number may change.
 
 use std::collections::HashMap;
-use std::convert::Infallible;
 
 use anyhow::Result;
 use wasm_encoder::reencode::{Error, Reencode};
@@ -98,7 +97,7 @@ struct Reorder {
 }
 
 impl Reencode for Reorder {
-    type Error = Infallible;
+    type Error = !;
 
     fn function_index(&mut self, old: u32) -> Result<u32, Error> {
         Ok(self.numbers[old as usize])

@@ -471,7 +471,7 @@ impl World {
         queues
             .queues()
             .find(|queue| queue.qid.0 == qid)
-            .map_or(Vec::new(), |queue| queue.items.iter().copied().collect())
+            .map_or_default(|queue| queue.items.iter().copied().collect())
     }
 
     pub fn run_for(&mut self, span: Duration) {

@@ -12,7 +12,7 @@ use anyhow::{Context, Result, bail, ensure};
 use site::workspace::Workspace;
 
 /// The version of wasm-bindgen's programs. It must be the version of the crate in the workspace's `Cargo.toml`.
-const WASM_BINDGEN_VERSION: &str = "0.2.130";
+const WASM_BINDGEN_VERSION: &str = "0.2.132";
 /// The latest version of conda-forge.
 const WASM_PACK_VERSION: &str = "0.14.0";
 
@@ -111,8 +111,8 @@ pub(crate) fn ensure_python_packages(workspace: &Workspace) -> Result<()> {
         "nbclient==0.11.0",
         "ipykernel==7.4.0",
         "kubernetes-validate==1.37.0",
-        "pypdf==7.4.1",
-        "perfetto==0.59.1",
+        "pypdf==7.5.0",
+        "perfetto==0.60.0",
     ];
     let folder = python_packages(workspace);
     // This file lists the installed packages. It is written last, so an interrupted installation starts again.
@@ -148,7 +148,7 @@ fn pip_install(packages: &[&str], options: &[&str], folder: &Path) -> bool {
 ///
 /// The script is part of a Python package.
 pub(crate) fn axe(workspace: &Workspace) -> Result<PathBuf> {
-    const PACKAGE: &str = "axe-playwright-python==0.1.8";
+    const PACKAGE: &str = "axe-playwright-python==0.1.10";
     let folder = Tools::of(workspace).folder.join("axe");
     let script = folder.join("axe_playwright_python").join("axe.min.js");
     ensure!(
@@ -190,7 +190,7 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
     if !output.status.success() {
         bail!("`{program}` failed:\n{}", String::from_utf8_lossy(&output.stderr));
     }
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    Ok(String::from_utf8_lossy_owned(output.stdout))
 }
 
 /// Returns the PATH with these folders in front.

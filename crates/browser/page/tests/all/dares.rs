@@ -1,5 +1,7 @@
 //! The five dares, from the moves of a visitor to the comparison with the rule and its link.
 
+use std::assert_matches;
+
 use ftqueue::Operation;
 use node::codec::decode;
 use page::state::learn::moves::moves;
@@ -330,10 +332,7 @@ fn the_crash_that_erases_the_last_copy_of_a_confirmed_item_is_told() {
     for seed in 0..sweep::size(2, 20) {
         let mut tab = open(Rule::WaitForFsync, seed);
         play(&mut tab, &["1 push 1 7", "crash 1", "crash 2"]);
-        assert!(matches!(
-            dare(&tab).position,
-            Some(DarePosition::Confirmed { item: 7, .. })
-        ));
+        assert_matches!(dare(&tab).position, Some(DarePosition::Confirmed { item: 7, .. }));
         play(&mut tab, &["crash 3"]);
         assert_eq!(dare(&tab).position, Some(DarePosition::Vanished { item: 7 }));
     }

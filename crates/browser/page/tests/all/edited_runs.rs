@@ -5,6 +5,7 @@
 #[path = "../../../../simulator/edits/tests/all/random.rs"]
 mod random;
 
+use std::assert_matches;
 use std::sync::LazyLock;
 
 use node::codec::decode;
@@ -182,7 +183,7 @@ fn the_runs_that_the_search_finds_are_told_truly_up_to_their_harm_or_stall() {
             );
         } else {
             let last = &sentences(&told).last().unwrap().claim;
-            assert!(matches!(last, Claim::Violated { guarantee, .. } if *guarantee == Guarantee::CommitsInTime));
+            assert_matches!(last, Claim::Violated { guarantee, .. } if *guarantee == Guarantee::CommitsInTime);
             assert!(sentences(&told).count() <= STALL_SENTENCES_MAX, "{edit}");
         }
     }

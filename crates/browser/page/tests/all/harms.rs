@@ -37,7 +37,7 @@ impl Screen {
             sentence: model.shown_sentence(),
             missing: (
                 model.missing_items(),
-                queues.first().map_or(Vec::new(), |queue| queue.items.clone()),
+                queues.first().map_or_default(|queue| queue.items.clone()),
             ),
         }
     }

@@ -1,5 +1,7 @@
 //! Links to episodes and dares, and the progress in a dare, that people stored with earlier releases.
 
+use std::assert_matches;
+
 use node::codec::decode;
 use page::state::learn::progress;
 use page_protocol::Harm;
@@ -68,7 +70,7 @@ fn the_link_of_a_dare_plays_both_runs_up_to_the_step_that_the_rule_refuses() {
     let ([without, with], stop) = (steps(&pair, change), pair.stop.unwrap());
     assert!(with[stop].starts_with("The rule says no"), "{with:#?}");
     assert!(stop > 0 && without[stop].contains("no majority has"), "{without:#?}");
-    assert!(matches!(pair.ending.real.harm, Some(Harm::Lost { item: 7, .. })));
+    assert_matches!(pair.ending.real.harm, Some(Harm::Lost { item: 7, .. }));
     assert_eq!(pair.ending.other.harm, None);
 }
 
@@ -79,8 +81,5 @@ fn a_dare_that_was_won_counts_as_won() {
     let bookmark = progress::restored("half-is-enough", stored).expect("the bookmark is read");
     let tab = told_lessons::open_at("413-half-is-enough", bookmark);
     assert_eq!(progress::text(&tab.lesson.about, &tab.lesson.bookmark), "★ solved in 3");
-    assert!(matches!(
-        tab.lesson.dare().unwrap().harm,
-        Some(Harm::Lost { item: 7, .. })
-    ));
+    assert_matches!(tab.lesson.dare().unwrap().harm, Some(Harm::Lost { item: 7, .. }));
 }

@@ -1,5 +1,6 @@
 //! The stories that the recorder tells of other runs, held against the instants that it shows.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use ftqueue::{Command, Operation};
@@ -626,7 +627,7 @@ fn a_failure_is_told_up_to_its_violation() {
         let [Sentence { claim, .. }] = &last.sentences[..] else {
             panic!("{last:?}")
         };
-        assert!(matches!(claim, Claim::Violated { guarantee, .. } if *guarantee == violation.guarantee));
+        assert_matches!(claim, Claim::Violated { guarantee, .. } if *guarantee == violation.guarantee);
     }
 }
 

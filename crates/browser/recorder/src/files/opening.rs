@@ -269,7 +269,7 @@ async fn runs_of(bytes: Vec<u8>, name: &str, room: usize, yielder: &Yielder) -> 
             let mut opened = runs_of_sections(&opened, room, yielder).await?;
             // Several opened files need different names. A run that a person has named keeps its name.
             if let Some(run) = opened.runs.iter_mut().find(|run| run.name == LIVE_NAME) {
-                run.name = cut(name.strip_suffix(".ftqr").unwrap_or(name));
+                run.name = cut(name.trim_suffix(".ftqr"));
             }
             return Ok(opened);
         }

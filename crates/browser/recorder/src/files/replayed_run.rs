@@ -175,7 +175,7 @@ impl ReplayedRun {
 }
 
 fn replay(events: EventStream, mut goes_on: impl FnMut(&RunEvent) -> bool) {
-    let handle = |event: &RunEvent| goes_on(event).then_some(()).ok_or(ErrorKind::Interrupted.into());
+    let handle = |event: &RunEvent| goes_on(event).ok_or(ErrorKind::Interrupted.into());
     // The only error is the one that ends the replay.
     let _ = run_to_completion(events.replay(&Yielder::default(), handle));
 }

@@ -91,7 +91,7 @@ impl Run {
     /// Returns the name of a file about this run, without an extension. It ends with the run's marks, such as `-ablated`.
     pub(crate) fn labelled(&self, name: &str) -> String {
         let ending: String = self.marks().iter().flat_map(|mark| ["-", mark]).collect();
-        [name.strip_suffix(&ending).unwrap_or(name), &ending].concat()
+        [name.trim_suffix(&ending), &ending].concat()
     }
 
     /// Returns the first violation.

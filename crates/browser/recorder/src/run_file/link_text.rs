@@ -72,7 +72,7 @@ fn without_percents(link: &str) -> String {
                 }
             }
         }
-        plain = String::from_utf8_lossy(&bytes).into_owned();
+        plain = String::from_utf8_lossy_owned(bytes);
     }
     plain
 }

@@ -364,7 +364,7 @@ pub(super) fn recorded_actions(run: &Run, from: Instant, until: Instant) -> Vec<
         // The links of a node can have changed while it was down.
         let links = match origin {
             Origin::Disk { config, .. } => config.links,
-            Origin::State(state) => Node::load(&state).map_or(Vec::new(), |it| it.links().collect()),
+            Origin::State(state) => Node::load(&state).map_or_default(|it| it.links().collect()),
         };
         let from = node;
         acts.extend((links.into_iter()).map(|(to, settings)| (at, UserAction::SetLink { from, to, settings })));

@@ -51,6 +51,6 @@ fn link() -> Result<Entries, wasm_split_helpers::SplitLoaderError> {
 }
 
 #[cfg(not(feature = "split"))]
-async fn link() -> Result<Entries, std::convert::Infallible> {
+async fn link() -> Result<Entries, !> {
     Ok((toolbox::new, carry_out))
 }

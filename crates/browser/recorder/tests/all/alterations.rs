@@ -1,5 +1,7 @@
 //! Altered branches: what each alteration leads to, and that such a run is labelled.
 
+use std::assert_matches;
+
 use page_protocol::{
     ConfirmableAction, ExportKind, FutureOutcome, FutureQuestion, Possibility, Request, Shown, ToRecorder,
 };
@@ -270,7 +272,7 @@ fn a_search_does_not_call_the_loss_of_a_forgotten_commit_impossible() {
     };
     let state = start(&mut page, &question.goal).unwrap().state;
     let found = recorder::possibility(&state, &question, 100_000, drop);
-    assert!(matches!(found, Possibility::Undecided(why) if why.contains("last commit")));
+    assert_matches!(found, Possibility::Undecided(why) if why.contains("last commit"));
     let (outcome, _) = search(&mut page, &question.goal, &[], 1);
     assert!(
         matches!(&outcome, FutureOutcome::Found(found) if found.faults == 0),

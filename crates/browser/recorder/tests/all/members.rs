@@ -1,5 +1,7 @@
 //! Runs whose nodes grow in number and whose members change: live, in branches, in files and across rollbacks.
 
+use std::assert_matches;
+
 use netem::LinkSettings;
 use node::Epoch;
 use node::Node;
@@ -246,10 +248,7 @@ fn a_separate_cluster_has_the_founders_of_its_run() {
     };
     assert_eq!(last_index(NodeId(5), &logs[4].1, Epoch(1)), LogIndex(4));
     page.recording.begun(Ok("beside-1-n3".to_owned()));
-    assert!(matches!(
-        page.recording.take_out().pop(),
-        Some(FromRecorder::Open { .. })
-    ));
+    assert_matches!(page.recording.take_out().pop(), Some(FromRecorder::Open { .. }));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The recorder answers every question once, or says why it cannot.
 
+use std::assert_matches;
+
 use node::protocol::Recorded;
 use page_protocol::{Answer, ConfirmableAction, Question, Request, ToRecorder};
 use raft_core::{Instant, NodeId};
@@ -37,7 +39,7 @@ fn each_answer_has_the_number_of_its_question() {
     let boot = |node: u8| posted.iter().find(|posted| posted.node == NodeId(node)).unwrap().boot;
     check(&mut page, 1, boot(1), steps, 7);
     check(&mut page, 2, boot(2), 1, 8);
-    assert!(matches!(answers(&page.frame())[..], [(8, Answer::Json(_))]));
+    assert_matches!(answers(&page.frame())[..], [(8, Answer::Json(_))]);
     page.post(later.iter().cloned());
     let answers = answers(&page.frame());
     let [(7, Answer::Json(json))] = &answers[..] else {

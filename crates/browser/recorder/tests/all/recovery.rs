@@ -1,5 +1,7 @@
 //! Recoveries of the live cluster and in branches, after most disks were wiped.
 
+use std::assert_matches;
+
 use node::Epoch;
 use node::wal::{self, Identity};
 use page_protocol::{ConfirmableAction, FromRecorder, Request, ToRecorder};
@@ -58,7 +60,7 @@ fn assert_all_start(page: &mut Page) {
     page.recording.prepared(Ok(Vec::new()));
     page.receive(ToRecorder::Stopped { boots: Vec::new() });
     let commit = page.recording.take_file_commands().pop();
-    assert!(matches!(commit, Some(FileCommand::Commit { to, .. }) if to.previous.is_none()));
+    assert_matches!(commit, Some(FileCommand::Commit { to, .. }) if to.previous.is_none());
     page.committed(Ok(()));
     let runs_all = |message: &FromRecorder| matches!(message, FromRecorder::Resume { nodes, .. } if nodes.iter().all(|node| node.runs));
     assert!(page.recording.take_out().iter().any(runs_all));

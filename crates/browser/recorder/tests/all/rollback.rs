@@ -1,5 +1,7 @@
 //! Rollbacks of the live cluster, without a browser: the recorder's file commands and its messages for the page.
 
+use std::assert_matches;
+
 use ftqueue::{Answer, Command, Label, Operation, QueueId, Sequence, SessionId, Write};
 use netem::LinkSettings;
 use node::Epoch;
@@ -176,7 +178,7 @@ fn every_member_gets_a_log_of_the_new_epoch_also_one_that_is_down() {
     }
     assert!(resumed(page.frame()).is_none(), "not before the record");
     page.recording.prepared(Ok(Vec::new()));
-    assert!(matches!(page.recording.take_out()[..], [.., FromRecorder::Stop { .. }]));
+    assert_matches!(page.recording.take_out()[..], [.., FromRecorder::Stop { .. }]);
     stopped(&mut page, 1);
     let commands = page.recording.take_file_commands();
     let [FileCommand::Commit { from, to, .. }] = commands[..] else {

@@ -1,5 +1,7 @@
 //! Writes lessons over recorded runs, and opens them on other pages.
 
+use std::assert_matches;
+
 use node::protocol::AdminRequest;
 use page_protocol::{
     AnswerKind, Bookmark, Draft, DraftStep, ExportKind, Findings, FromRecorder, LIVE, LearnReport, LearnRequest,
@@ -106,7 +108,7 @@ fn an_unfinished_step_is_saved_on_a_page_that_never_had_its_run() {
         ..Draft::default()
     };
     let check = |draft| teach(&mut Page::new(5, 0), TeachRequest::Check(draft));
-    assert!(matches!(check(draft.clone()), TeachReport::Refused(_)));
+    assert_matches!(check(draft.clone()), TeachReport::Refused(_));
     let TeachReport::Packed(packed, run, start) = teach(&mut page, TeachRequest::Pack(draft.clone(), anchor)) else {
         panic!("no run")
     };
@@ -198,7 +200,7 @@ fn the_run_fills_in_a_role_and_a_wrong_choice_gets_its_reply() {
             ..Draft::default()
         }),
     );
-    assert!(matches!(report, TeachReport::Refused(why) if why.contains("“the leader” does not exist at 0.0")));
+    assert_matches!(report, TeachReport::Refused(why) if why.contains("“the leader” does not exist at 0.0"));
 }
 
 #[test]
@@ -243,19 +245,16 @@ fn a_draft_brings_its_run_to_the_next_visit_and_refuses_another_one() {
     let (draft, _) = failover(&mut Page::after(2));
     let mut page = Page::after(3);
     let anchors = TeachRequest::Inspect(draft.steps.iter().map(|step| step.anchor).collect());
-    assert!(matches!(teach(&mut page, anchors.clone()), TeachReport::Refused(_)));
+    assert_matches!(teach(&mut page, anchors.clone()), TeachReport::Refused(_));
     let mut mixed = draft.clone();
     mixed.steps.push(DraftStep {
         condition: "a node runs".to_owned(),
         ..step_at(&mut page, 2_600_000).0
     });
-    assert!(matches!(
-        teach(&mut page, TeachRequest::Check(mixed)),
-        TeachReport::Refused(_)
-    ));
+    assert_matches!(teach(&mut page, TeachRequest::Check(mixed)), TeachReport::Refused(_));
 
     teach(&mut page, TeachRequest::Show(draft.clone(), 1));
-    assert!(matches!(teach(&mut page, anchors), TeachReport::Findings(_)));
+    assert_matches!(teach(&mut page, anchors), TeachReport::Findings(_));
     let (more, _) = step_at(&mut page, 2_700_000);
     let draft = checked(&mut page, [draft.steps, vec![more]].concat());
     page.receive(ToRecorder::Teach(TeachRequest::Preview(draft)));

@@ -393,9 +393,6 @@ fn a_question_is_understood_however_it_is_put() {
         ("role of node 300", ""),
         ("entry 0 on node 1", ""),
     ] {
-        assert_eq!(
-            asked.parse::<Topic>().map_or(String::new(), |topic| topic.to_string()),
-            meant
-        );
+        assert_eq!(asked.parse::<Topic>().map_or_default(|topic| topic.to_string()), meant);
     }
 }

@@ -1,5 +1,6 @@
 //! Whole nodes in a dedicated Worker, with logs in a real Origin Private File System and real ports between them.
 
+use std::assert_matches;
 use std::cell::RefCell;
 use std::rc::Rc;
 
@@ -206,7 +207,7 @@ async fn a_paused_node_does_nothing_until_it_is_resumed() {
         "{messages:?}"
     );
     node.send(&ToNode::SetPaused(false));
-    assert!(matches!(node.reply_to(request_id).await, Reply::SessionOpened(_)));
+    assert_matches!(node.reply_to(request_id).await, Reply::SessionOpened(_));
 }
 
 #[wasm_bindgen_test]
@@ -294,7 +295,7 @@ async fn without_files_a_flush_ends_only_when_the_keeper_has_answered() {
     let counting = js_sys::Function::new_with_args("{ data }", "if (!data) this.held = (this.held ?? 0) + 1");
     node.keeper.set_onmessage(Some(&counting));
     node.send(&ToNode::Boot(Box::new(boot(1, 1, None))));
-    assert!(matches!(node.booted().await.0, Storage::Tab { .. }));
+    assert_matches!(node.booted().await.0, Storage::Tab { .. });
     // A single node would lead as soon as its vote is flushed.
     node.reports("vote", |report| report.status.voted_for).await;
     node.send(&ToNode::Describe { request: RequestId(1) });

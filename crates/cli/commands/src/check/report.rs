@@ -235,7 +235,7 @@ fn describe_leaders(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>)
 
 /// Returns the place of a line in brackets, to follow a sentence.
 fn reference(files: &Files, line: Line) -> String {
-    place(files, line).map_or(String::new(), |place| format!("  ({place})"))
+    place(files, line).map_or_default(|place| format!("  ({place})"))
 }
 
 /// Adds the wrong step, the broken and the suspected guarantees, and the failures of a tester.

@@ -104,7 +104,7 @@ fn output_of(mut command: Command, program: &str) -> Result<String, String> {
         .output()
         .map_err(|error| format!("{program}: {error}"))?;
     if output.status.success() {
-        return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
+        return Ok(String::from_utf8_lossy_owned(output.stdout));
     }
     let why = String::from_utf8_lossy(&output.stderr);
     Err(format!("{program}: {}", why.lines().last().unwrap_or_default()))

@@ -217,8 +217,7 @@ impl Evaluation {
                 let cells = results.series.iter().map(|series| match series.estimate(figure) {
                     None => "–".to_owned(),
                     Some(estimate) => {
-                        shown(estimate.mean)
-                            + &interval(&estimate).map_or_else(String::new, |range| format!("  [{range}]"))
+                        shown(estimate.mean) + &interval(&estimate).map_or_default(|range| format!("  [{range}]"))
                     }
                 });
                 page.row(&figure.label(), &cells.collect::<Vec<_>>(), REGULAR);

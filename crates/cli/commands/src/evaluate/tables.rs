@@ -121,7 +121,7 @@ impl Evaluation {
             "is_highest",
             "limit",
         ])?;
-        let optional = |number: Option<f64>| number.map_or_else(String::new, |number| number.to_string());
+        let optional = |number: Option<f64>| number.map_or_default(|number| number.to_string());
         for results in &self.results {
             for ramp in &results.ramps {
                 for step in &ramp.steps {

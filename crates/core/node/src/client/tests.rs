@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use ftqueue::{Command, FtQueue, Output, QueueId, Read, Write};
 use proptest::prelude::*;
 
@@ -140,7 +142,7 @@ fn the_first_write_opens_a_session_that_is_not_counted_as_a_try() {
     script.submit(PUSH);
     assert_eq!(script.client.submit(script.now, PUSH), Err(Busy));
     let (node, request, body) = script.sent();
-    assert!(matches!((node, body), (NodeId(1), Request::OpenSession { .. })));
+    assert_matches!((node, body), (NodeId(1), Request::OpenSession { .. }));
     script
         .client
         .receive(at_ms(12), node, request, Reply::SessionOpened(session(5)));
@@ -319,7 +321,7 @@ fn an_expired_session_is_replaced_if_nothing_can_have_been_applied() {
         leader: Some(NodeId(2)),
     });
     script.reply(Reply::SessionExpired);
-    assert!(matches!(script.sent().2, Request::OpenSession { .. }));
+    assert_matches!(script.sent().2, Request::OpenSession { .. });
 }
 
 #[test]
@@ -350,7 +352,7 @@ fn an_expired_session_leaves_the_outcome_unknown_if_something_may_have_been_appl
             script.reply(reply);
             assert_eq!(script.result(), Err(Failure::OutcomeUnknown), "case {case}");
             script.submit(PUSH);
-            assert!(matches!(script.sent().2, Request::OpenSession { .. }));
+            assert_matches!(script.sent().2, Request::OpenSession { .. });
         }
     }
 }
@@ -362,7 +364,7 @@ fn a_write_that_is_cancelled_after_it_was_sent_ends_its_session() {
     script.client.cancel(script.now);
     assert_eq!(script.result(), Err(Failure::OutcomeUnknown));
     script.submit(PUSH);
-    assert!(matches!(script.sent().2, Request::OpenSession { .. }));
+    assert_matches!(script.sent().2, Request::OpenSession { .. });
 }
 
 #[test]

@@ -110,7 +110,7 @@ pub fn is_host(host: &str) -> bool {
 
 /// Returns a host without the brackets that an IPv6 address can have.
 pub fn without_brackets(host: &str) -> &str {
-    let inside = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
+    let inside = host.strip_circumfix('[', ']');
     inside.unwrap_or(host)
 }
 

@@ -1,5 +1,7 @@
 //! Tests the guarantees of a whole cluster under a virtual clock, with crashes, cut links and slow disks.
 
+use std::assert_matches;
+
 use ftqueue::{Answer, Label, QueueError, QueueId, Read, SessionId};
 use node::protocol::{Reply, Request};
 use node::wal::{Flaw, HEADER_BYTES};
@@ -295,10 +297,7 @@ fn an_isolated_leader_serves_no_stale_read() {
     world.rejoin(old);
     world.run_for(SECOND);
     for request in [read, later] {
-        assert!(matches!(
-            world.reply(request),
-            Some(Reply::Lost { .. } | Reply::NotLeader { .. })
-        ));
+        assert_matches!(world.reply(request), Some(Reply::Lost { .. } | Reply::NotLeader { .. }));
     }
     assert_items(&world, std::iter::empty());
 }
@@ -403,10 +402,7 @@ fn a_paused_node_answers_later() {
     assert_eq!(world.reply(asked), None);
     world.step(leader, NodeInput::SetPaused(false));
     world.run_for(SECOND);
-    assert!(matches!(
-        world.reply(asked),
-        Some(Reply::Lost { .. } | Reply::NotLeader { .. })
-    ));
+    assert_matches!(world.reply(asked), Some(Reply::Lost { .. } | Reply::NotLeader { .. }));
     assert_items(&world, 1..=1);
 }
 

@@ -1,5 +1,7 @@
 //! Tests that a cluster with its logs in memory recovers by itself, from the best copy that answers.
 
+use std::assert_matches;
+
 use ftqueue::Answer;
 use node::NodeInput;
 use node::protocol::{AdminRequest, Request};
@@ -145,7 +147,7 @@ fn a_cluster_starts_empty_only_if_no_copy_answers() {
         let (mut world, ids) = filled(3, seed);
         restart(&mut world, &ids);
         let client = world.client();
-        assert!(matches!(world.answer(client, "create_queue 7"), Answer::Qid(_)));
+        assert_matches!(world.answer(client, "create_queue 7"), Answer::Qid(_));
         assert_eq!(world.answer(client, "qsize 1"), Answer::Size(0));
     }
 }

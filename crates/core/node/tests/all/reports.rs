@@ -18,9 +18,10 @@ const PEER: NodeId = NodeId(2);
 
 fn events(world: &mut World, id: NodeId) -> Vec<NodeEvent> {
     let now = world.now;
-    world.node_mut(id).take_report(now).map_or(Vec::new(), |report| {
-        report.events.into_iter().map(|(_, event)| event).collect()
-    })
+    world
+        .node_mut(id)
+        .take_report(now)
+        .map_or_default(|report| report.events.into_iter().map(|(_, event)| event).collect())
 }
 
 fn dropped(events: Vec<NodeEvent>) -> Vec<DropReason> {

@@ -304,9 +304,9 @@ impl<'a> Group<'a> {
         let shape = &self.lines[0].shape;
         let slots = (shape.wording().len() - 1).max(self.node.max(self.term).map_or(0, |slot| slot + 1));
         let mut template = String::new();
-        for slot in 0..slots {
+        for (slot, text) in shape.texts[..slots].iter().enumerate() {
             let is_plain = |it: &Seen<'_>| it.shape.slots.get(slot).is_some_and(|slot| slot.value.is_some());
-            template += shape.texts[slot];
+            template += text;
             template += match Some(slot) {
                 slot if slot == self.node => "{#node}",
                 slot if slot == self.term => "{term}",

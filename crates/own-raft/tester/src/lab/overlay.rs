@@ -157,7 +157,7 @@ fn require<'a>(hook: Hook, files: impl IntoIterator<Item = &'a mut Tapped>, plac
     for (_, code) in files {
         is_found |= hooks::insert(hook, code);
     }
-    is_found.then_some(()).ok_or_else(|| {
+    is_found.ok_or_else(|| {
         format!(
             "{} has no {} in the form that the course hands out, so this lab cannot be recorded. {KNOWN}",
             place.display(),

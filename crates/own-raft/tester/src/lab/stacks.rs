@@ -98,11 +98,7 @@ impl Sources {
     /// Returns a place such as `raft.go:9 in ticker`.
     fn place(&self, frame: &Frame) -> String {
         let path = Path::new(&frame.path);
-        let place = format!(
-            "{}:{}",
-            path.strip_prefix(&self.0).unwrap_or(path).display(),
-            frame.line
-        );
+        let place = format!("{}:{}", path.trim_prefix(&self.0).display(), frame.line);
         match frame.short_name() {
             "" => place,
             name => format!("{place} in {name}"),

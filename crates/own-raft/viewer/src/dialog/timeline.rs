@@ -211,12 +211,10 @@ pub(super) fn show(side: Side, frame: &Frame) {
 
 fn row(node: &NodeRow) -> El {
     let name = el("th").attr("scope", "row").own(&node.name);
-    let cells = node.cells.iter().map(
-        |cell| match cell.strip_prefix('“').and_then(|name| name.strip_suffix('”')) {
-            Some(name) => el("td").own(name),
-            None => el("td").say(cell),
-        },
-    );
+    let cells = node.cells.iter().map(|cell| match cell.strip_circumfix('“', '”') {
+        Some(name) => el("td").own(name),
+        None => el("td").say(cell),
+    });
     el("tr")
         .with([name])
         .with(cells)
@@ -224,7 +222,7 @@ fn row(node: &NodeRow) -> El {
 }
 
 fn entry(entry: &ShownEntry) -> El {
-    let hue = entry.term.map_or(String::new(), |term| format!(".t{}", term % 5));
+    let hue = entry.term.map_or_default(|term| format!(".t{}", term % 5));
     let cell = el(&format!(
         "span{hue}{}",
         if entry.is_committed { ".committed" } else { "" }

@@ -48,7 +48,7 @@ impl<'de> Deserialize<'de> for Whole {
 impl<'de> Deserialize<'de> for NewItem {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<NewItem, D::Error> {
         let json = <&RawValue>::deserialize(from)?.get();
-        let text = json.strip_prefix('"').and_then(|json| json.strip_suffix('"'));
+        let text = json.strip_circumfix('"', '"');
         // Rust would also accept a plus sign, but JSON and the pattern below do not.
         let item = text
             .filter(|text| !text.starts_with('+'))

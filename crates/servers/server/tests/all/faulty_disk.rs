@@ -25,7 +25,7 @@ fn text(path: &Path) -> &str {
 }
 
 fn unless_full(is_done: bool) -> io::Result<()> {
-    is_done.then_some(()).ok_or(ErrorKind::StorageFull.into())
+    is_done.ok_or(ErrorKind::StorageFull.into())
 }
 
 impl FileSystem for FaultyDisk {

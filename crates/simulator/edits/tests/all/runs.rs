@@ -1,5 +1,7 @@
 //! Simulated runs with edits.
 
+use std::assert_matches;
+
 use edits::{first_difference, own_text, parse};
 use node::Node;
 use raft_core::{Edits, Features, Instant, Line, Rule, ValueKind};
@@ -123,8 +125,5 @@ fn a_run_gets_the_oldest_file_that_can_hold_it_and_an_edited_one_has_no_extensio
         assert_eq!(file::read(&file::write(&with_ending).unwrap()).unwrap(), with_ending);
     }
     edited.settings.features = Features::default();
-    assert!(matches!(
-        file::read(&file::write(&edited).unwrap()),
-        Err(FileError::Absurd(_))
-    ));
+    assert_matches!(file::read(&file::write(&edited).unwrap()), Err(FileError::Absurd(_)));
 }

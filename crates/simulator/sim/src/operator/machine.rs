@@ -79,7 +79,7 @@ impl Data {
             }
         }
         let queue = machine.queues().queue(qid);
-        queue.map_or_else(Vec::new, |queue| queue.items.iter().copied().collect())
+        queue.map_or_default(|queue| queue.items.iter().copied().collect())
     }
 
     pub(super) fn last_entry(&self) -> (Term, LogIndex) {

@@ -32,7 +32,7 @@ impl Site {
         copies
             .iter()
             .find_map(Folder::read)
-            .map_or_else(Vec::new, |data| self.ledger.promised(data.last_entry().0.epoch()))
+            .map_or_default(|data| self.ledger.promised(data.last_entry().0.epoch()))
     }
 
     pub(super) fn restore(&mut self) -> Result<(), Harm> {

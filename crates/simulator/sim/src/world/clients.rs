@@ -165,7 +165,7 @@ impl World<'_> {
     /// Returns the queues and their sizes, as the node knows them that has applied most entries.
     pub(crate) fn queue_sizes(&self) -> Vec<(QueueId, usize)> {
         let knows_most = self.nodes().max_by_key(|node| node.view().last_applied);
-        knows_most.map_or(Vec::new(), |node| {
+        knows_most.map_or_default(|node| {
             node.queues()
                 .queues()
                 .map(|queue| (queue.qid, queue.items.len()))

@@ -1,5 +1,7 @@
 //! Tests the extensions of Raft in whole runs: partial networks, slow disks, members that change, and lost disks.
 
+use std::assert_matches;
+
 use node::protocol::AdminRequest;
 use raft_core::{Change, Duration, EmptyDisk, Feature, Features, Instant, NodeId, Refusal, Rule, Standing, Timing};
 use sim::check::Guarantee;
@@ -282,10 +284,10 @@ fn a_file_with_impossible_members_is_refused() {
     for mistake in mistakes {
         let mut scenario = with(calm(3, Features::default()), FaultSpec::StalledDisk);
         mistake(&mut scenario);
-        assert!(matches!(
+        assert_matches!(
             file::read(&file::write(&scenario).unwrap()),
             Err(file::FileError::Absurd(_))
-        ));
+        );
     }
 }
 

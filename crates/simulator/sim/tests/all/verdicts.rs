@@ -9,6 +9,7 @@
     reason = "it measures wall time; nothing of a run depends on it"
 )]
 
+use std::assert_matches;
 use std::collections::VecDeque;
 use std::time::{Duration as WallTime, Instant as Wall};
 
@@ -240,8 +241,8 @@ fn judged_by_all(seconds: u32) {
         "one answer falsified, ours, without a log: {verdict:?}; {:.2} s",
         started.elapsed().as_secs_f64()
     );
-    assert!(matches!(plain_verdict, PlainVerdict::Wrong(_)));
-    assert!(matches!(verdict, Verdict::Not(_)));
+    assert_matches!(plain_verdict, PlainVerdict::Wrong(_));
+    assert_matches!(verdict, Verdict::Not(_));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Tests whole runs in which any disk is wiped at any time.
 
+use std::assert_matches;
+
 use raft_core::{Duration, EmptyDisk, Features, Instant, NodeId, Revision};
 use sim::check::Guarantee;
 use sim::{Fault, FaultKind, FaultSpec, Histories, RunOutcome, Scenario, ScenarioOptions, Settings, Wipes, file, run};
@@ -55,10 +57,10 @@ fn a_file_keeps_what_hosts_do() {
     scenario.settings.revision = Revision::SnapshotsBySize;
     assert_eq!(file::read(&file::write(&scenario).unwrap()), Ok(scenario.clone()));
     scenario.settings.lost_disk = EmptyDisk::New;
-    assert!(matches!(
+    assert_matches!(
         file::read(&file::write(&scenario).unwrap()),
         Err(file::FileError::Absurd(_))
-    ));
+    );
 }
 
 /// Runs a seed in which the members change, nodes crash, and a majority always keeps its data.

@@ -101,7 +101,7 @@ impl<W: Write> ClientHistory<W> {
             Some(items) if items.contains(' ') => format!("[{items}]"),
             item => item.unwrap_or(answer).to_owned(),
         };
-        let error = error.map_or(String::new(), |error| format!(", :error :{error}"));
+        let error = error.map_or_default(|error| format!(", :error :{error}"));
         writeln!(
             self.out,
             "{{:index {index}, :time {time}, :type :{kind}, :process {process}, :f :{function}, :value [{of} {value}]{error}}}"

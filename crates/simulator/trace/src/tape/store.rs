@@ -8,9 +8,9 @@ use std::rc::Rc;
 
 use fastcdc::v2020::FastCDC;
 
-const CHUNK_BYTES_MIN: u32 = 256;
-const CHUNK_BYTES_AVERAGE: u32 = 1024;
-const CHUNK_BYTES_MAX: u32 = 4096;
+const CHUNK_BYTES_MIN: usize = 256;
+const CHUNK_BYTES_AVERAGE: usize = 1024;
+const CHUNK_BYTES_MAX: usize = 4096;
 /// The memory that a chunk takes in addition to its bytes.
 const CHUNK_OVERHEAD_BYTES: usize = 48;
 
@@ -47,7 +47,7 @@ impl Store {
     pub(super) fn add(&mut self, bytes: &[u8]) -> StoredChunks {
         let cut = |from: usize, length: usize| &bytes[from..from + length];
         let mut chunks = Vec::new();
-        if bytes.len() <= CHUNK_BYTES_MIN as usize {
+        if bytes.len() <= CHUNK_BYTES_MIN {
             chunks.push(self.intern(bytes));
         } else {
             for chunk in FastCDC::new(bytes, CHUNK_BYTES_MIN, CHUNK_BYTES_AVERAGE, CHUNK_BYTES_MAX) {

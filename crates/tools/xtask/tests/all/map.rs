@@ -46,7 +46,7 @@ fn the_map_has_exactly_the_arrows_that_no_others_imply() {
     let picture = picture.replace("&#45;", "-");
     let titles = picture
         .lines()
-        .filter_map(|line| line.strip_prefix("<title>")?.strip_suffix("</title>"));
+        .filter_map(|line| line.strip_circumfix("<title>", "</title>"));
     let drawn = BTreeSet::from_iter(titles.filter_map(|title| title.split_once("-&gt;")));
     let (missing, wrong) = (&arrows - &drawn, &drawn - &arrows);
     assert!(

@@ -1,5 +1,7 @@
 //! Tests of what the page says and counts while the members change.
 
+use std::assert_matches;
+
 use raft_core::{Change, Configuration, Instant, LogIndex, Member, NodeId, Role, Standing};
 use story::cluster::{Cluster, example};
 use story::members::*;
@@ -81,7 +83,7 @@ fn a_learner_does_not_count_and_its_plan_can_be_withdrawn() {
 fn a_removal_waits_for_crashed_voters_only_without_a_majority() {
     let mut plan = cluster(&[1, 2, 3, 4, 5], &[1, 2, 3, 4], false);
     crash(&mut plan, &[4]);
-    assert!(matches!(change_claim(&plan, None), Some(ChangeClaim::Planned(_))));
+    assert_matches!(change_claim(&plan, None), Some(ChangeClaim::Planned(_)));
     crash(&mut plan, &[3]);
     assert_eq!(change_claim(&plan, None), Some(ChangeClaim::WaitsForDown(NodeId(3))));
 }

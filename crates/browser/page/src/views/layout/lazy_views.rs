@@ -116,7 +116,7 @@ fn link_question_views() -> Result<fn(), wasm_split_helpers::SplitLoaderError> {
 
 /// Returns the function that mounts the views for questions.
 #[cfg(not(feature = "split"))]
-async fn link_question_views() -> Result<fn(), std::convert::Infallible> {
+async fn link_question_views() -> Result<fn(), !> {
     Ok(question_mounts::mount)
 }
 
@@ -135,7 +135,7 @@ fn mount_all(style: Promise) -> Result<(), wasm_split_helpers::SplitLoaderError>
 
 /// Mounts the views. In development, one module contains everything, because that compiles faster.
 #[cfg(not(feature = "split"))]
-async fn mount_all(style: Promise) -> Result<(), std::convert::Infallible> {
+async fn mount_all(style: Promise) -> Result<(), !> {
     mount_with(style);
     Ok(())
 }

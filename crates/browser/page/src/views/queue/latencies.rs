@@ -62,7 +62,7 @@ fn describe(outcomes: &[LoadResult]) -> String {
         return String::new();
     };
     let fullest = last.shares.steps().max_by(|(_, one), (_, other)| one.total_cmp(other));
-    let fullest = fullest.map_or_else(String::new, |(span, share)| {
+    let fullest = fullest.map_or_default(|(span, share)| {
         format!(
             ": {:.0} % within {:.0} to {:.0} ms",
             share * 100.0,

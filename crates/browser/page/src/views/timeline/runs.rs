@@ -126,9 +126,8 @@ fn Branch() -> impl IntoView {
             .filter(|run| run.id != LIVE)
             .map(|run| run.branched_from.map_or(LIVE, |(parent, _)| parent))
     };
-    let does = |what: &'static str, run: Option<page_protocol::RunId>| {
-        run.map_or(String::new(), |run| format!("{what} {}", run.0))
-    };
+    let does =
+        |what: &'static str, run: Option<page_protocol::RunId>| run.map_or_default(|run| format!("{what} {}", run.0));
     let is_compared = move |panel: &Panel| panel.comparison.as_ref().map(|comparison| comparison.run) == parent(panel);
     let compare = act(move || {
         let model = model();

@@ -231,9 +231,7 @@ fn result(inquiry: Inquiry) -> AnyView {
 fn story(found: &FoundFuture, goal: AnyView) -> AnyView {
     let line = |class: String, at: Instant, text: AnyView| view! { <li class=class><span class="num">{clock(at)}</span><i></i>{text}</li> };
     let lines = found.lines.iter().map(|it| {
-        let class = it
-            .term
-            .map_or(String::new(), |term| format!("decision t{}", term.0 % 5));
+        let class = it.term.map_or_default(|term| format!("decision t{}", term.0 % 5));
         line(class, it.at, view! { <span>{it.text.clone()}</span> }.into_any())
     });
     let strokes = found

@@ -91,7 +91,7 @@ impl Member {
 impl State {
     fn of(node: &Node, cut: Vec<NodeId>, before: Option<&State>) -> State {
         let view = node.view();
-        let mut terms = before.map_or(Vec::new(), |before| before.terms.clone());
+        let mut terms = before.map_or_default(|before| before.terms.clone());
         if let Some(snapshot) = view.snapshot
             && terms.get(snapshot.last_included_index.0 as usize - 1) != Some(&snapshot.last_included_term)
         {

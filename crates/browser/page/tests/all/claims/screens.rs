@@ -170,7 +170,7 @@ impl Screens {
 fn with_messages_only(id: NodeId, running: Option<&Node>) -> ShownNode {
     ShownNode {
         runs: running.is_some(),
-        arriving: running.map_or(Vec::new(), |node| node.arriving().collect()),
+        arriving: running.map_or_default(|node| node.arriving().collect()),
         ..ShownNode::unknown(id)
     }
 }

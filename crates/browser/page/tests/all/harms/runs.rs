@@ -84,13 +84,13 @@ impl Review {
         let at = sentence.map_or(told.until, |it| it.at);
         look_at(tab, at);
         let (queue, dare) = (queues(tab.cluster()).first(), tab.lesson.dare());
-        let missing = dare.map_or(Vec::new(), |_| missing_items(&told.journal, at, queue));
+        let missing = dare.map_or_default(|_| missing_items(&told.journal, at, queue));
         let screen = Screen {
             at,
             dare: dare.filter(|dare| dare.stands_at == at).cloned(),
             verdict: tab.panel.verdict.clone(),
             sentence: sentence.cloned(),
-            missing: (missing, queue.map_or(Vec::new(), |queue| queue.items.clone())),
+            missing: (missing, queue.map_or_default(|queue| queue.items.clone())),
         };
         if let Some(position) = screen.dare.as_ref().and_then(|dare| dare.position) {
             self.note_kind(&position);

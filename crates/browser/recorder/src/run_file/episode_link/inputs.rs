@@ -282,6 +282,8 @@ fn single_steps(segments: impl Iterator<Item = NodeSegment>) -> BTreeMap<NodeId,
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -306,7 +308,7 @@ mod tests {
                 segment,
             }));
             for read in &inputs.unwrap().segments(usize::MAX).unwrap()[1..] {
-                assert!(matches!(&read.segment, TapeSegment::Steps(steps) if steps[0] != Step::Flush));
+                assert_matches!(&read.segment, TapeSegment::Steps(steps) if steps[0] != Step::Flush);
             }
         }
     }

@@ -26,7 +26,7 @@ impl Decision {
         if let Some(step) = step.filter(|step| self.named.0 != (step.from, step.to)) {
             self.named = ((step.from, step.to), events(recording, run, step, &self.outcome.goal));
         }
-        let events = step.map_or(Vec::new(), |_| self.named.1.clone());
+        let events = step.map_or_default(|_| self.named.1.clone());
         self.drawn.estimates = self.curve.estimates();
         self.drawn.steepest = rise.map(|rise| {
             let event = events.first().map(|(title, _)| title.clone()).unwrap_or_default();

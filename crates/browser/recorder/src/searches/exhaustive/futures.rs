@@ -96,8 +96,6 @@ fn goal_of(condition: &str) -> Option<Goal> {
         "a term had two leaders" => Goal::TwoLeadersInATerm,
         "at least two nodes lead" => Goal::TwoLeaders,
         "a node dropped entries" => Goal::DroppedEntries,
-        other => Goal::Leads(NodeId(
-            other.strip_prefix("node ")?.strip_suffix(" leads")?.parse().ok()?,
-        )),
+        other => Goal::Leads(NodeId(other.strip_circumfix("node ", " leads")?.parse().ok()?)),
     })
 }

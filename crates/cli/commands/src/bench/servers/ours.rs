@@ -105,7 +105,7 @@ impl Ours {
 impl RunningCluster for Ours {
     fn load(&self, clients: usize, time: Duration, signals: &Signals) -> Result<Vec<u32>, String> {
         let leader = self.config.nodes.iter().find(|node| node.id == self.leader);
-        let address = leader.map_or_else(String::new, |node| format!("{}:{}", node.host, node.port));
+        let address = leader.map_or_default(|node| format!("{}:{}", node.host, node.port));
         let path = |action| format!("/v1/queues/{}/{action}", self.queue.0);
         let (push, pop) = ((path("items"), json!({ "items": [42] })), (path("pop"), json!({})));
         let writes = Writes::new(address, [vec![push; PUSHES], vec![pop; PUSHES]].concat())?;

@@ -55,7 +55,7 @@ fn move_list() -> impl IntoView {
         signals().story.track();
         signals().version.track();
         let began = with_lesson(|view| Some(view.dare().filter(|_| !view.is_elsewhere)?.began));
-        began.map_or_else(Vec::new, |began| moves(model.shown_story(), began, model.shown_place()))
+        began.map_or_default(|began| moves(model.shown_story(), began, model.shown_place()))
     });
     let line = move |(position, made): (usize, &Move)| {
         let (heading, (place, at)) = (made.heading.clone(), made.start);
