@@ -248,35 +248,29 @@ impl Tools {
         fs::create_dir_all(&self.target)?;
         let log = self.target.join(package).with_extension("log");
         let file = File::create(&log).with_context(|| format!("{} cannot be written", log.display()))?;
-        let install = |options: &[&str]| -> Result<bool> {
-            let status = Command::new("cargo")
-                .args(["install", package, "--version", version, "--root"])
-                .arg(&self.folder)
-                .args(options)
-                .env("CARGO_TARGET_DIR", &self.target)
-                // The default features of wasm-bindgen-cli add TLS for downloads, which are not needed here.
-                .args((package == "wasm-bindgen-cli").then_some("--no-default-features"))
-                // The programs run only for seconds, so a fast build matters more than fast programs.
-                .arg("--debug")
-                .env("CARGO_PROFILE_DEV_DEBUG", "false")
-                .env("CARGO_PROFILE_DEV_DEBUG_ASSERTIONS", "false")
-                .env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1")
-                .env("CARGO_INCREMENTAL", "0")
-                .current_dir(&self.folder)
-                .stdin(Stdio::null())
-                .stdout(Stdio::null())
-                .stderr(file.try_clone()?)
-                .status()
-                .context("cargo cannot be started")?;
-            Ok(status.success())
-        };
-        // The newest dependencies may need a newer compiler, and a mirror of the registry may lack those of the package's lock file.
-        if !install(&[])? && !install(&["--locked"])? {
-            bail!(
-                "{package} {version} cannot be built: see {}, or install it with `cargo install {package} --version {version}`",
-                log.display()
-            );
-        }
+        let status = Command::new("cargo")
+            .args(["install", package, "--version", version, "--root"])
+            .arg(&self.folder)
+            .env("CARGO_TARGET_DIR", &self.target)
+            // The default features of wasm-bindgen-cli add TLS for downloads, which are not needed here.
+            .args((package == "wasm-bindgen-cli").then_some("--no-default-features"))
+            // The programs run only for seconds, so a fast build matters more than fast programs.
+            .arg("--debug")
+            .env("CARGO_PROFILE_DEV_DEBUG", "false")
+            .env("CARGO_PROFILE_DEV_DEBUG_ASSERTIONS", "false")
+            .env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1")
+            .env("CARGO_INCREMENTAL", "0")
+            .current_dir(&self.folder)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(file)
+            .status()
+            .context("cargo cannot be started")?;
+        ensure!(
+            status.success(),
+            "{package} {version} cannot be built: see {}, or install it with `cargo install {package} --version {version}`",
+            log.display()
+        );
         Ok(())
     }
 }
