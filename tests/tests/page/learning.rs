@@ -146,6 +146,9 @@ fn a_lesson_by_keyboard_alone() {
         // The next visit goes on from there.
         page.click(".gallery-close");
         page.click(".lesson .close");
+        wait_until(30.0, "an address without the lesson", || {
+            page.eval("return location.href.includes('when-the-leader-fails')") == false
+        });
         page.reload();
         says(page, ".welcome-back", "Go on: Five copies of one queue");
         page.click(".welcome-back button");
