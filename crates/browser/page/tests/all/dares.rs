@@ -215,6 +215,25 @@ fn followers_that_know_of_the_commit_protect_the_item_and_the_story_says_so() {
 }
 
 #[test]
+fn the_fifth_dare_promises_new_votes_only_if_they_win_and_says_when_it_is_too_late() {
+    let crashes = ["crash 1 2", "crash 1", "crash 1 3", "crash 1 2 3"];
+    let starts = ["start 1 2 3 4 5", "start 4 5", "start 2 4 5", "start 2 3 5"];
+    let all = starts.iter().flat_map(|start| crashes.map(|crash| (crash, *start)));
+    for (crash, start) in all.take(sweep::size(6, 16)) {
+        let mut tab = open(Rule::CommitOwnTermOnly, 1);
+        play(&mut tab, &["repair 1 2", "fire 1"]);
+        assert!(dare(&tab).prompt.unwrap().contains("Node 2 is still writing"));
+        play(&mut tab, &[crash, start, "fire 5"]);
+        let prompt = dare(&tab).prompt.unwrap();
+        let wins = play(&mut tab, &["fire 5"]).is_some();
+        let context = format!("{crash}, {start}: {prompt}");
+        assert_eq!(prompt.contains("new votes"), wins, "{context}");
+        // Node 3 has flushed the entry of term 3 before the "ok", so only a crash of Node 2 erases a copy.
+        assert_eq!(prompt.contains("it cannot win"), !crash.contains('2'), "{context}");
+    }
+}
+
+#[test]
 fn the_story_says_why_the_small_side_still_shows_a_lost_item() {
     for seed in 1..=sweep::size(2, 21) {
         let mut tab = open(Rule::FullMajority, seed);
