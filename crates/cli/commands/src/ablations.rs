@@ -2,6 +2,7 @@
 
 mod known;
 
+use std::path::PathBuf;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
@@ -11,12 +12,35 @@ use raft_core::Rule;
 use serde_json::{Value, json};
 use sim::ablations::{Hunt, Search, hunt};
 
-use crate::args::Ablations;
 use crate::exit::Exit;
+use crate::flag_values::{JOBS_MAX, rule};
 use crate::progress::Line;
 use crate::seeds::processors;
 use crate::signals::Signals;
-use crate::{files, out};
+use crate::{files, help, out};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = help::rules())]
+pub(crate) struct Ablations {
+    /// Tests only this rule
+    #[arg(long, value_name = "RULE", value_parser = rule)]
+    rule: Option<Rule>,
+    /// Gives up on a rule after this many seeds
+    #[arg(long, default_value_t = 2_000, allow_negative_numbers = true, value_parser = clap::value_parser!(u64).range(1..))]
+    seeds_max: u64,
+    /// The number of rules at the same time, 1 to 256 (default: the number of processors)
+    #[arg(long, allow_negative_numbers = true, value_parser = clap::value_parser!(u16).range(1..=JOBS_MAX))]
+    jobs: Option<u16>,
+    /// Searches for nothing, and only repeats the runs of a table that `--table` wrote: in a second instead of minutes
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["rule", "seeds_max", "table", "json"])]
+    known: Option<PathBuf>,
+    /// Also writes the result to this file, as a table in Markdown
+    #[arg(long, value_name = "FILE")]
+    table: Option<PathBuf>,
+    /// Prints one JSON object
+    #[arg(long)]
+    json: bool,
+}
 
 /// The interval at which the main thread updates the progress, in wall time.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

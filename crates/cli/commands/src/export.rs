@@ -6,7 +6,8 @@ mod tla;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::io::{self, BufWriter, ErrorKind, IsTerminal, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
 
 use raft_core::Instant;
 use recorder::{Boots, RaftEvents, ReplayedRun};
@@ -19,7 +20,6 @@ use trace::export::{Exporter, Format};
 use perfetto::Perfetto;
 use tla::Tla;
 
-use crate::args::{Export, ExportAs, To};
 use crate::exit::Exit;
 use crate::files::{self, Output};
 use crate::out::{self, counted};
@@ -27,6 +27,91 @@ use crate::page_files;
 use crate::progress::Line;
 use crate::scenario_file::{self, RECORDED};
 use crate::signals::Signals;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = FORMATS)]
+pub(crate) struct Export {
+    /// A saved simulation, or a run that the page or `ftq cluster` has recorded
+    file: PathBuf,
+    /// The format
+    #[arg(long, value_name = "jsonl|shiviz|chrome|perfetto|history|tla|raft-events|html")]
+    to: ExportAs,
+    /// The file to write (default: standard output)
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// For html: the folder of a built page, instead of the page inside this program
+    #[arg(long, value_name = "FOLDER")]
+    site: Option<PathBuf>,
+}
+
+/// What an export is: the events of the run, or a page that plays it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ExportAs {
+    Events(To),
+    Page,
+}
+
+impl FromStr for ExportAs {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<ExportAs, String> {
+        match text {
+            "html" => Ok(ExportAs::Page),
+            text => (text.parse().map(ExportAs::Events)).map_err(|why: String| format!("{why}, html")),
+        }
+    }
+}
+
+/// The format of events: one that the page writes, too, Perfetto's own, a module of TLA+, or the one that any Raft can write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum To {
+    Text(Format),
+    Perfetto,
+    Tla,
+    RaftEvents,
+}
+
+impl FromStr for To {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<To, String> {
+        match text {
+            "perfetto" => Ok(To::Perfetto),
+            "tla" => Ok(To::Tla),
+            "raft-events" => Ok(To::RaftEvents),
+            text => text
+                .parse()
+                .map(To::Text)
+                .map_err(|why: String| format!("{why}, perfetto, tla, raft-events")),
+        }
+    }
+}
+
+const FORMATS: &str = "Formats:
+  jsonl     one JSON object a line, for your own programs; whole numbers from
+            2^53 on are text
+  shiviz    vector clocks, for https://bestchai.bitbucket.io/shiviz/
+  chrome    trace events, for https://ui.perfetto.dev and chrome://tracing
+  perfetto  Perfetto's own format, for https://ui.perfetto.dev: a third smaller
+            than chrome
+  history   the calls of clients and their answers, for checkers of
+            linearizability (Jepsen's EDN)
+  tla       the steps of all nodes as a module of TLA+, which `cargo xtask spec`
+            compares with the specification
+  raft-events
+            roles, votes, logs and messages, in the format that any Raft can
+            write for `ftq check`
+  html      the whole page with this run inside; it opens with a double click,
+            without a network
+
+Examples:
+  ftq export failure.ftq --to html --out failure.html
+  ftq export failure.ftq --to perfetto --out failure.pftrace
+
+Exit codes:
+  0  the file was written
+  1  the file was written, and its run violates a guarantee
+  2  the file was not written";
 
 /// A run whose events can be exported.
 enum Source {

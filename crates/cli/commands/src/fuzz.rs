@@ -1,22 +1,78 @@
 //! `ftq fuzz`: simulates many runs, until one violates a guarantee.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use raft_core::Rule;
 use serde_json::{Value, json};
 use sim::check::Violation;
 use sim::shrink::Shrunk;
-use sim::{Coverage, FaultKind, FaultKinds, ScenarioOptions};
+use sim::{Coverage, FaultKind, FaultKinds, SECONDS_MAX, ScenarioOptions};
 
-use crate::args::Fuzz;
 use crate::exit::Exit;
+use crate::extension_flags::ExtensionFlags;
+use crate::flag_values::{JOBS_MAX, minutes, rule};
 use crate::out::counted;
 use crate::progress::Line;
 use crate::saved_failure::{SavedFailure, save};
-use crate::seed_range::SeedRange;
+use crate::seed_range::{RangePart, SeedRange};
 use crate::seeds::{self, Failure, Totals, processors};
 use crate::signals::Signals;
-use crate::{files, out};
+use crate::{files, help, out};
+
+const EXAMPLES: &str = "Examples:
+  ftq fuzz --seeds 0..1000
+  ftq fuzz --seeds 0..1000000 --minutes 30
+  ftq fuzz --seeds 0..80000 --part 0/8 --json > part-0.json
+                                runs the first of eight parts, for `ftq merge`";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = help::with_faults(EXAMPLES))]
+pub(crate) struct Fuzz {
+    /// The seeds to run
+    ///
+    /// `A..B` excludes B, `A..=B` includes it. The result is the same on any number of threads.
+    #[arg(long, value_name = "A..B|A..=B")]
+    seeds: SeedRange,
+    /// Runs only part I of N of the seeds, for `ftq merge`
+    ///
+    /// On eight machines, use 0/8 to 7/8.
+    #[arg(long, value_name = "I/N")]
+    part: Option<RangePart>,
+    /// The length of each run's phase with faults, in seconds of virtual time
+    #[arg(long, default_value_t = 60, allow_negative_numbers = true, value_parser = clap::value_parser!(u32).range(1..=i64::from(SECONDS_MAX)))]
+    seconds: u32,
+    /// The kinds of faults in every run (default: each seed draws some)
+    ///
+    /// `crash,drop` has two kinds, `all,-pause` every kind except `pause`. All kinds are below.
+    #[arg(long, value_name = "all|none|LIST", value_parser = FaultKinds::parse)]
+    faults: Option<FaultKinds>,
+    /// The number of runs at the same time, 1 to 256 (default: the number of processors)
+    #[arg(long, allow_negative_numbers = true, value_parser = clap::value_parser!(u16).range(1..=JOBS_MAX))]
+    jobs: Option<u16>,
+    /// Starts no new run after this many minutes
+    #[arg(long, allow_negative_numbers = true, value_parser = minutes)]
+    minutes: Option<f64>,
+    /// Also fails if the clusters were mostly unavailable
+    ///
+    /// This is so if the median run acknowledged less than half of its operations, or any run
+    /// less than a tenth. Runs of one or two nodes do not count.
+    #[arg(long)]
+    must_serve: bool,
+    #[command(flatten)]
+    extensions: ExtensionFlags,
+    /// A rule of Raft to switch off in every run: see `ftq ablations --help`
+    #[arg(long, value_name = "RULE", value_parser = rule)]
+    ablate: Option<Rule>,
+    /// The file for the reduced run, if one violates a guarantee
+    ///
+    /// The run as it was found is saved next to it, by default as failure.original.ftq.
+    #[arg(long, value_name = "FILE", default_value = "failure.ftq")]
+    trace: PathBuf,
+    /// Prints one JSON object
+    #[arg(long)]
+    json: bool,
+}
 
 /// A run that violated a guarantee, with its saved files.
 struct Found<'a> {

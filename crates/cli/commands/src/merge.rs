@@ -2,18 +2,31 @@
 
 use std::collections::BTreeMap;
 use std::io::Read as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 use serde_json::json;
 use server::system::Encoding;
 use sim::{CommitTimes, LeaderTime};
 
-use crate::args::Merge;
 use crate::exit::Exit;
 use crate::files;
 use crate::out::{self, counted};
 use crate::seed_range::SeedRange;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Example:\n  ftq merge part-*.json")]
+pub(crate) struct Merge {
+    /// Files with the output of `ftq fuzz --json`, or `-` for standard input
+    ///
+    /// Each file can have several parts. Lines that are not JSON objects are skipped, so you can
+    /// pass collected logs.
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Prints one JSON object
+    #[arg(long)]
+    json: bool,
+}
 
 /// The maximum length of a file, in bytes. The results of any sensible number of parts are shorter.
 const BYTES_MAX: usize = 64 * 1024 * 1024;

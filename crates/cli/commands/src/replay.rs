@@ -1,6 +1,7 @@
 //! `ftq replay`: repeats a saved simulation.
 
 use std::collections::VecDeque;
+use std::path::PathBuf;
 use std::time::Instant as WallInstant;
 
 use raft_core::Instant;
@@ -9,11 +10,31 @@ use sim::check::{Guarantee, Violation};
 use sim::{Scenario, run, run_observed, run_up_to};
 use trace::{RunEvent, RunEventKind};
 
-use crate::args::Replay;
 use crate::exit::Exit;
+use crate::flag_values::instant;
 use crate::signals::Signals;
 use crate::sim::to_json;
 use crate::{out, scenario_file};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  ftq replay failure.ftq --until violation
+  ftq replay failure.ftq --at 12.5    prints the state of each node after 12.5 s")]
+pub(crate) struct Replay {
+    /// A run that `ftq sim --trace`, `ftq fuzz` or `ftq explore` saved
+    file: PathBuf,
+    /// Stops at this time and prints the state of every node, in seconds of virtual time
+    #[arg(long, value_name = "SECONDS", allow_negative_numbers = true, value_parser = instant, conflicts_with = "until")]
+    at: Option<f64>,
+    /// Stops at the violation, and prints the events of the second before it
+    ///
+    /// If the violation is about answers to clients, this also prints their earlier calls.
+    #[arg(long, value_name = "violation", value_parser = ["violation"])]
+    until: Option<String>,
+    /// Prints one JSON object
+    #[arg(long)]
+    json: bool,
+}
 
 /// The time before a violation whose events are printed, in virtual microseconds.
 const BEFORE_US: u64 = 1_000_000;

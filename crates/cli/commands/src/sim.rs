@@ -1,21 +1,129 @@
 //! `ftq sim`: simulates one run.
 
+use std::path::PathBuf;
 use std::time::Instant;
 
+use node::protocol::WORKERS_MAX;
 use node::slow_disks::SlowMajority;
-use raft_core::Duration;
+use raft_core::{Duration, Rule, Timing};
 use serde_json::{Value, json};
 use sim::check::WrongStep;
-use sim::{RunOutcome, Scenario, file, run};
+use sim::{FaultKinds, RATE_MAX, RunOutcome, SECONDS_MAX, Scenario, ScenarioOptions, file, run};
 
-use crate::args::Sim;
 use crate::exit::Exit;
-use crate::extension_flags::{list, names};
+use crate::extension_flags::{ExtensionFlags, list, names};
+use crate::flag_values::rule;
 use crate::memory::{self, Memory};
 use crate::out::{counted, span};
 use crate::progress::Line;
 use crate::signals::Signals;
-use crate::{files, out};
+use crate::{files, help, out};
+
+/// The longest flush, in milliseconds.
+const FLUSH_MS_MAX: u64 = file::FLUSH_US_MAX / 1000;
+
+const EXAMPLES: &str = "Examples:
+  ftq sim --seed 7 --nodes 5 --faults crash,partition
+  ftq sim --seed 7 --trace run.ftq    saves the run, for `ftq open run.ftq`
+  ftq sim --seed 3 --ablate check_previous_entry
+                                      shows what happens without a rule of Raft";
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = help::with_faults(EXAMPLES))]
+pub(crate) struct Sim {
+    /// The seed of the run
+    #[arg(long, default_value_t = 0, allow_negative_numbers = true)]
+    seed: u64,
+    /// The number of nodes, 1 to 15 (default: drawn)
+    #[arg(long, allow_negative_numbers = true, value_parser = clap::value_parser!(u8).range(1..=WORKERS_MAX as i64))]
+    nodes: Option<u8>,
+    /// The length of the phase with faults, in seconds of virtual time
+    ///
+    /// At most a day. After this phase, everything is repaired. The cluster must then agree and
+    /// answer every client.
+    #[arg(long, default_value_t = 60, allow_negative_numbers = true, value_parser = clap::value_parser!(u32).range(1..=i64::from(SECONDS_MAX)))]
+    seconds: u32,
+    /// The kinds of faults (default: drawn)
+    ///
+    /// `crash,drop` has two kinds, `all,-pause` every kind except `pause`. All kinds are below.
+    #[arg(long, value_name = "all|none|LIST", value_parser = FaultKinds::parse)]
+    faults: Option<FaultKinds>,
+    /// The operations that clients submit in a virtual second, 0 to 10000 (default: drawn)
+    #[arg(long, value_name = "OPS_PER_S", allow_negative_numbers = true, value_parser = clap::value_parser!(u32).range(0..=i64::from(RATE_MAX)))]
+    rate: Option<u32>,
+    #[command(flatten)]
+    extensions: ExtensionFlags,
+    /// A rule of Raft to switch off: see `ftq ablations --help`
+    #[arg(long, value_name = "RULE", value_parser = rule)]
+    ablate: Option<Rule>,
+    /// The shortest election timeout, in milliseconds (default: drawn)
+    ///
+    /// At most 60000. If only some of the three timers are given, the others are those of the
+    /// Raft paper: election timeouts of 150 to 300 ms, and a heartbeat every 50 ms.
+    #[arg(long, value_name = "MS", allow_negative_numbers = true)]
+    election_min: Option<u64>,
+    /// The longest election timeout, in milliseconds (default: drawn)
+    #[arg(long, value_name = "MS", allow_negative_numbers = true)]
+    election_max: Option<u64>,
+    /// The interval between heartbeats, in milliseconds (default: drawn)
+    #[arg(long, value_name = "MS", allow_negative_numbers = true)]
+    heartbeat: Option<u64>,
+    /// The duration of every flush, in milliseconds, at most 60000 (default: drawn)
+    #[arg(long, value_name = "MS", allow_negative_numbers = true, value_parser = clap::value_parser!(u64).range(0..=FLUSH_MS_MAX))]
+    flush: Option<u64>,
+    /// Saves the run, for `ftq replay`, `ftq export` and `ftq open`
+    #[arg(long, value_name = "FILE")]
+    trace: Option<PathBuf>,
+    /// Prints one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+impl Sim {
+    /// Returns the options for drawing the scenario.
+    ///
+    /// # Errors
+    /// No leader can be elected with these timers, or a timer is too long.
+    fn options(&self) -> Result<ScenarioOptions, String> {
+        Ok(ScenarioOptions {
+            nodes: self.nodes,
+            seconds: Some(self.seconds),
+            faults: self.faults,
+            every_fault: self.faults.is_some(),
+            rate: self.rate,
+            ablate: self.ablate,
+            features: self.extensions.features,
+            priorities: self.extensions.priorities,
+            timing: self.timing()?,
+            flush: self.flush.map(Duration::from_millis),
+        })
+    }
+
+    fn timing(&self) -> Result<Option<Timing>, String> {
+        if (self.election_min, self.election_max, self.heartbeat) == (None, None, None) {
+            return Ok(None);
+        }
+        let most = file::ELECTION_US_MAX / 1000;
+        for (flag, value) in [
+            ("--election-min", self.election_min),
+            ("--election-max", self.election_max),
+            ("--heartbeat", self.heartbeat),
+        ] {
+            if let Some(ms) = value.filter(|ms| *ms > most) {
+                return Err(format!("{flag} {ms}: a timer can take at most {most} ms"));
+            }
+        }
+        let paper = Timing::default();
+        let or_paper = |ms: Option<u64>, paper| ms.map_or(paper, Duration::from_millis);
+        let timing = Timing {
+            election_min: or_paper(self.election_min, paper.election_min),
+            election_max: or_paper(self.election_max, paper.election_max),
+            heartbeat: or_paper(self.heartbeat, paper.heartbeat),
+        };
+        timing.check().map_err(|error| error.to_string())?;
+        Ok(Some(timing))
+    }
+}
 
 /// Runs the command.
 ///

@@ -6,11 +6,23 @@ use core_bench::{Case, Cell, OURS, OURS_BARE, RAFT_RS};
 use serde_json::{Value, json};
 
 use super::peers::{self, PEERS};
-use crate::args::BenchCore;
 use crate::exit::Exit;
 use crate::out;
 use crate::progress::Line;
 use crate::signals::Signals;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct BenchCore {
+    /// Measures OmniPaxos, too; needs the program `ftq-peers`
+    ///
+    /// That program is a package of its own, so that `ftq` installs without OmniPaxos. It must be in the folder of
+    /// `ftq` or on the PATH. In a clone of FTQueue, `cargo install --path crates/tools/peers` installs it.
+    #[arg(long)]
+    peers: bool,
+    /// Prints one JSON object
+    #[arg(long)]
+    json: bool,
+}
 
 /// The positions of the cores in a cell, here and in `ftq-peers`.
 const HOSTED: usize = 0;

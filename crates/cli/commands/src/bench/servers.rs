@@ -13,6 +13,7 @@ mod ours;
 mod shared;
 
 use std::fs;
+use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -25,11 +26,29 @@ use self::full::Full;
 use self::ours::Ours;
 use self::shared::Shared;
 use super::peers;
-use crate::args::BenchServers;
 use crate::exit::Exit;
 use crate::out;
 use crate::progress::Line;
 use crate::signals::Signals;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct BenchServers {
+    /// The program of etcd; without one, only FTQueue is measured
+    #[arg(long, value_name = "PROGRAM", default_value = "etcd")]
+    etcd: PathBuf,
+    /// A folder on the disk to measure; the command deletes its own files afterwards
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    dir: PathBuf,
+    /// How long each of three turns writes, 1 to 600 seconds
+    #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u16).range(1..=600))]
+    seconds: u16,
+    /// How often the leader is killed, 0 to 10000
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(0..=10_000))]
+    kills: u16,
+    /// Prints one JSON object
+    #[arg(long)]
+    json: bool,
+}
 
 /// The measured numbers of clients at the same time.
 const CLIENTS: [usize; 2] = [1, 256];

@@ -14,9 +14,9 @@ use server::config::{ClusterConfig, StorageKind};
 use server::supervisor::Supervisor;
 use tempfile::TempDir;
 
+use super::BenchServers;
 use super::load::{self, Writes};
 use super::{RunningCluster, START_MAX};
-use crate::args::BenchServers;
 use crate::servers;
 use crate::signals::Signals;
 
