@@ -15,7 +15,7 @@ pub enum EntryMark {
     CommittedUnawares,
     /// It is on the node's disk, and not committed.
     Uncommitted,
-    /// The node has not flushed it.
+    /// The node has not flushed it, and does not know it to be committed.
     Unflushed,
     /// Some entry is committed at this index, but no log on the page shows whether it is this one.
     Undecided,
@@ -36,7 +36,7 @@ impl Cluster {
         if node.is_up() && index <= status.commit_index {
             return Some(EntryMark::Committed);
         }
-        if index > status.durable_index {
+        if !node.has_flushed(index) {
             return Some(EntryMark::Unflushed);
         }
         // Without a rule, two nodes can have committed different entries here.
@@ -66,6 +66,11 @@ impl Node {
     /// Reports whether its log has an entry that the page lacks. In the past, the page gets only the end of a long log.
     pub fn hides(&self, index: LogIndex) -> bool {
         self.snapshot_end() < index && index <= self.snapshot_index
+    }
+
+    /// Reports whether its entry at this index is on its disk. A node can commit and apply an entry before that.
+    pub fn has_flushed(&self, index: LogIndex) -> bool {
+        self.status.as_ref().is_some_and(|status| index <= status.durable_index)
     }
 
     /// Returns the last entry of its log that it knows to be committed, or knew before a crash.

@@ -11,7 +11,7 @@ use crate::state::logs::entry::repeated;
 /// The arc around a node.
 pub const TIMER: &str = "timer";
 
-/// Returns the keys for an entry in the logs: its kind, and its state.
+/// Returns the keys for an entry in the logs: its kind, and its state. A committed entry can still be in memory only.
 pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<&'static str> {
     let Some(entry) = node.entry(index) else {
         return Vec::new();
@@ -33,7 +33,10 @@ pub fn in_log(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<&'static s
         Some(EntryMark::Unflushed) => "writing",
         Some(EntryMark::Undecided) | None => "undecided",
     };
-    vec![kind, state]
+    match state {
+        "committed" if !node.has_flushed(index) => vec![kind, state, "writing"],
+        _ => vec![kind, state],
+    }
 }
 
 /// Returns the key for the shape of a node.

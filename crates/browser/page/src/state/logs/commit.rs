@@ -292,11 +292,10 @@ fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) ->
     };
     // A node can lose its disk after it has acknowledged the entry.
     let is_counted = |node: &Node| is_stored(leader, status, node.id, index) && !node.is_rejoining() && has_it(node);
-    let is_flushed = |node: &Node| node.status.as_ref().is_some_and(|its| index <= its.durable_index);
     let copy = |node: &Node| match node {
         node if is_counted(node)
             && (!cluster.rules.wait_for_fsync || !cluster.edits.is_empty())
-            && !is_flushed(node) =>
+            && !node.has_flushed(index) =>
         {
             Copy::CountedEarly
         }

@@ -90,7 +90,7 @@ pub enum EntryClaim {
 pub fn claims(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<EntryClaim> {
     let mut claims = Vec::new();
     if let Some(status) = &node.status {
-        claims.push(EntryClaim::OnDisk(index <= status.durable_index));
+        claims.push(EntryClaim::OnDisk(node.has_flushed(index)));
         if cluster.mark(node, index) == Some(EntryMark::CommittedUnawares) {
             claims.push(EntryClaim::Committed);
         }
@@ -103,7 +103,7 @@ pub fn claims(cluster: &Cluster, node: &Node, index: LogIndex) -> Vec<EntryClaim
     claims.extend(is_in_force.then_some(EntryClaim::InForce));
     claims.extend(repeated(node, index).map(EntryClaim::Repeats));
     // A node that is down has lost what it had not flushed.
-    let keeps = |other: &&Node| other.is_up() || other.status.as_ref().is_some_and(|its| index <= its.durable_index);
+    let keeps = |other: &&Node| other.is_up() || other.has_flushed(index);
     let holders = cluster.nodes().filter(|other| other.entry(index) == node.entry(index));
     let holders: Vec<NodeId> = holders.filter(keeps).map(|other| other.id).collect();
     let is_whole = !holders.is_empty() && !cluster.nodes().any(|other| other.hides(index));

@@ -4,7 +4,7 @@
 
 use ftqueue::Command;
 use raft_core::{LogIndex, NodeId, Payload, Term};
-use story::cluster::{Cluster, EntryMark, Node};
+use story::cluster::{Cluster, Node};
 use story::write_words;
 
 use crate::state::logs::entry::{repeated, short};
@@ -326,7 +326,7 @@ pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogI
         }
         for ((row, node), content) in rows.iter_mut().zip(&nodes).zip(column.contents) {
             if index <= node.last_index() {
-                let is_unflushed = detail != Detail::Plain && cluster.mark(node, index) == Some(EntryMark::Unflushed);
+                let is_unflushed = detail != Detail::Plain && content.is_some() && !node.has_flushed(index);
                 let shows_term = is_disputed && content.as_ref().is_some_and(|it| !matches!(it, Content::Term(_)));
                 row.cells.push(Cell {
                     shows_term,
@@ -372,6 +372,7 @@ mod tests {
     use story::cluster::example;
 
     use super::*;
+    use crate::state::glossary::words;
 
     fn no_op(term: u64) -> Entry<Command> {
         Entry {
@@ -437,6 +438,40 @@ mod tests {
         assert_eq!(terms.indexes, [(LogIndex(1), 17), (LogIndex(2), 17)]);
         let last: Vec<_> = terms.rows.iter().map(|row| row.cells[1].content.clone()).collect();
         assert_eq!(last, [Term(1), Term(2)].map(Content::Term));
+    }
+
+    /// A node can commit and apply an entry that only other disks have, or no disk if a rule is off.
+    #[test]
+    fn an_entry_that_is_only_in_memory_is_dotted_and_explained_whether_or_not_it_is_committed() {
+        let log: Vec<_> = (1..=3).map(|item| push(1, item)).collect();
+        let indexes = || (0..=3).map(LogIndex);
+        let known = indexes().flat_map(|commit| (0..=commit.0).map(move |applied| (commit, LogIndex(applied))));
+        for ((commit, applied), durable) in known.flat_map(|known| indexes().map(move |durable| (known, durable))) {
+            let mut cluster = with_logs(&[&log]);
+            cluster.set(NodeId(1), |node| {
+                let status = node.status.as_mut().unwrap();
+                (status.last_index, status.durable_index) = (LogIndex(3), durable);
+                (status.commit_index, status.last_applied) = (commit, applied);
+            });
+            let node = cluster.node(NodeId(1)).unwrap();
+            for detail in [Detail::Indexes, Detail::Words, Detail::Terms] {
+                let cells = &log_table(&cluster, 600, detail).rows[0].cells;
+                assert_eq!(cells.len(), log.len());
+                for cell in cells {
+                    let words = words::in_log(&cluster, node, cell.index);
+                    let (is_committed, is_unflushed) = (cell.index <= commit, cell.index > durable);
+                    assert_eq!(
+                        [
+                            (cell.is_committed, cell.is_unflushed),
+                            (words.contains(&"committed"), words.contains(&"writing"))
+                        ],
+                        [(is_committed, is_unflushed); 2],
+                        "entry {} with {durable} flushed, {commit} committed and {applied} applied",
+                        cell.index
+                    );
+                }
+            }
+        }
     }
 
     #[test]

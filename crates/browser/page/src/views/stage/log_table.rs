@@ -313,7 +313,10 @@ fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
         Content::Members => ("new-members", "", "An entry that changes the members"),
         Content::NewDisk => ("new-members", "", "An entry that admits the new disk of a node"),
         Content::Repeat(sign) => ("sent-again", &**sign, "The client sent this request again"),
-        Content::Write(sign) if cell.is_committed => ("", &**sign, "A committed entry: it is final"),
+        Content::Write(sign) if cell.is_committed && screen.cluster.follows_raft() => {
+            ("", &**sign, "A committed entry: it is final")
+        }
+        Content::Write(sign) if cell.is_committed => ("", &**sign, "An entry that this node believes to be final"),
         Content::Write(sign) => ("", &**sign, "An entry that this node does not know to be final"),
     };
     let lost = screen.dare().and_then(|dare| dare.lost_entry);
