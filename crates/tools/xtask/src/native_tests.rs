@@ -1,4 +1,5 @@
-//! Runs the native tests: the quick ones with `cargo test`, and the deep ones with nextest. Both use the same build.
+//! Runs the native tests: the quick ones with `cargo test`, and the deep ones with nextest. Both use the same build, but the
+//! group `sweeps` optimizes more crates.
 //!
 //! Nextest runs the tests of all programs side by side, prints their times, and ends a test that hangs.
 
@@ -12,6 +13,9 @@ use site::workspace::{Workspace, run};
 use crate::group::Group;
 use crate::{needs, test_list, tools};
 
+/// Cargo's settings for the group `sweeps`.
+const SWEEPS_CONFIG: &str = ".config/sweeps.toml";
+
 /// Runs `cargo test`.
 pub(crate) fn quick(workspace: &Workspace) -> Result<()> {
     run(&mut workspace.cargo(&["test", "--no-fail-fast"]), "`cargo test`")
@@ -19,17 +23,15 @@ pub(crate) fn quick(workspace: &Workspace) -> Result<()> {
 
 /// Runs the tests of `cargo test` with all seeds.
 pub(crate) fn sweeps(workspace: &Workspace) -> Result<()> {
+    let mut nextest = nextest(workspace, Group::Sweeps)?;
     // Proptest ignores a value that is no number. So a test draws a new seed, unless its own code fixes one.
-    run(nextest(workspace)?.env("PROPTEST_RNG_SEED", "random"), "nextest")
+    run(nextest.env("PROPTEST_RNG_SEED", "random"), "nextest")
 }
 
 /// Runs the ignored tests whose reason names this group, with these variables in the environment.
 pub(crate) fn ignored(workspace: &Workspace, group: Group, variables: &[(&str, &str)]) -> Result<()> {
     let names = Vec::from_iter(by_reason(workspace, group)?.into_values().flatten());
-    let mut nextest = only_ignored(workspace, &names)?;
-    if group == Group::Clusters {
-        nextest.args(["--profile", "waiting"]);
-    }
+    let mut nextest = only_ignored(workspace, group, &names)?;
     run(nextest.envs(variables.iter().copied()), "nextest")
 }
 
@@ -42,9 +44,9 @@ pub(crate) fn with_tools(workspace: &Workspace) -> Result<()> {
             Err(error) => left_out += &format!("not run ({reason}; {error:#}):\n  {}\n", tests.join("\n  ")),
         }
     }
-    let mut nextest = only_ignored(workspace, &names)?;
+    let mut nextest = only_ignored(workspace, Group::Tools, &names)?;
     nextest.env("FTQUEUE_PYTHON", tools::python_packages(workspace));
-    let outcome = run(nextest.args(["--profile", "waiting"]), "nextest");
+    let outcome = run(&mut nextest, "nextest");
     print!("{left_out}");
     outcome?;
     ensure!(
@@ -65,16 +67,21 @@ fn by_reason(workspace: &Workspace, group: Group) -> Result<BTreeMap<String, Vec
     Ok(names)
 }
 
-fn only_ignored(workspace: &Workspace, names: &[String]) -> Result<Command> {
-    let mut nextest = nextest(workspace)?;
+fn only_ignored(workspace: &Workspace, group: Group, names: &[String]) -> Result<Command> {
+    let mut nextest = nextest(workspace, group)?;
     nextest.args(["--run-ignored", "only", "--filterset"]);
     nextest.arg(format!("test(/(^|::)({})$/)", names.join("|")));
     Ok(nextest)
 }
 
-fn nextest(workspace: &Workspace) -> Result<Command> {
+fn nextest(workspace: &Workspace, group: Group) -> Result<Command> {
     let mut nextest = workspace.cargo(&["nextest", "run"]);
     nextest.env("PATH", tools::path_with(&tools::ensure_nextest(workspace)?)?);
     nextest.env(sweep::VARIABLE, "1");
+    nextest.args(match group {
+        Group::Sweeps => &["--config", SWEEPS_CONFIG][..],
+        Group::Clusters | Group::Tools => &["--profile", "waiting"],
+        _ => &[],
+    });
     Ok(nextest)
 }
