@@ -48,6 +48,17 @@ fn more_queues_than_the_first_limit_are_shown_and_judged() {
     });
 }
 
+#[test]
+fn the_recorder_shows_the_past_after_pushes_of_many_items() {
+    drive("?nodes=3", |page| {
+        recorder_is_there(page);
+        fill(page, 2, 50_000);
+        look(page, now_us(page));
+        back_to_now(page);
+        is_judged_safe(page);
+    });
+}
+
 /// Measures the page as it is now, and records the figures of this case and size:
 ///
 /// - the time to show an instant since `from_us`, or else of one of 250 further operations,

@@ -1,6 +1,6 @@
 //! Holds the answers of a run against each other, and against the queues of a leader.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ftqueue::{Answer, Operation, QueueError, QueueId, Read, Write};
 use raft_core::{Instant, NodeId};
@@ -14,15 +14,20 @@ const EXAMINED_MAX: usize = 64;
 pub(super) type Items = BTreeMap<(QueueId, i64), usize>;
 
 /// The calls of a run, the oldest first.
+///
+/// One push can have a thousand items. So no question about one item goes through the other items.
 pub(super) struct Calls<'a> {
     all: &'a [Receipt<'a>],
-    /// Each item of a push that has not failed.
-    pushed: Vec<Pushed>,
+    /// For each item of each queue, its pushes that have not failed.
+    pushed: BTreeMap<(QueueId, i64), Vec<Pushed>>,
+    /// Each item with a confirmed push once, in the order of the calls.
+    confirmed: Vec<(QueueId, i64)>,
+    /// How often pops have returned each item.
+    popped: Items,
 }
 
+#[derive(Clone, Copy, Default)]
 struct Pushed {
-    qid: QueueId,
-    item: i64,
     /// `None` if it is older than the calls.
     sent: Option<Instant>,
     confirmed: Option<Instant>,
@@ -30,36 +35,49 @@ struct Pushed {
 
 impl<'a> Calls<'a> {
     pub(super) fn new(all: &'a [Receipt<'a>], earlier: &Items) -> Calls<'a> {
-        let mut pushed = Vec::new();
-        let mut add = |qid, item, sent, confirmed| {
-            pushed.push(Pushed {
-                qid,
-                item,
-                sent,
-                confirmed,
-            })
-        };
-        for (&(qid, item), count) in earlier {
-            (0..*count).for_each(|_| add(qid, item, None, None));
-        }
-        for call in all.iter().filter(|call| !matches!(call.answer, Some((_, Err(_))))) {
-            if let Operation::Write(write) = call.operation
-                && let Some((qid, items)) = write.pushes()
-            {
-                let confirmed = call.answer.map(|(at, _)| at);
-                items
-                    .iter()
-                    .for_each(|item| add(qid, *item, Some(call.sent), confirmed));
+        let mut pushed = BTreeMap::from_iter(
+            earlier
+                .iter()
+                .map(|(key, count)| (*key, vec![Pushed::default(); *count])),
+        );
+        let (mut confirmed, mut popped) = (Vec::new(), Items::new());
+        for call in all {
+            let Operation::Write(write) = call.operation else {
+                continue;
+            };
+            match (write, write.pushes(), call.answer) {
+                (_, _, Some((_, Err(_)))) => {}
+                (Write::Pop { qid }, _, Some((_, Ok(Answer::Item(item))))) => {
+                    *popped.entry((*qid, item)).or_default() += 1
+                }
+                (_, Some((qid, items)), answer) => {
+                    let push = Pushed {
+                        sent: Some(call.sent),
+                        confirmed: answer.map(|(at, _)| at),
+                    };
+                    for item in items {
+                        pushed.entry((qid, *item)).or_default().push(push);
+                        confirmed.extend(answer.map(|_| (qid, *item)));
+                    }
+                }
+                _ => {}
             }
         }
-        Calls { all, pushed }
+        let mut seen = BTreeSet::new();
+        confirmed.retain(|key| seen.insert(*key));
+        Calls {
+            all,
+            pushed,
+            confirmed,
+            popped,
+        }
     }
 
     /// Returns what the answers alone show: the first answer that is wrong, a repeated item, and different reads.
     pub(super) fn harm_in_answers(&self) -> Vec<Harm> {
         let last = &self.all[self.all.len().saturating_sub(EXAMINED_MAX)..];
         let twice = self.confirmed_items().find_map(|(qid, item)| {
-            let pushed = self.count(qid, &|it| it.item == item);
+            let pushed = self.pushes(qid, item).count();
             (self.popped(qid, item) > pushed).then_some(Harm::Twice { item, pushed })
         });
         let wrong = last.iter().find_map(|call| self.wrong_answer(call));
@@ -69,17 +87,26 @@ impl<'a> Calls<'a> {
 
     /// Returns how the queues of a leader contradict the answers. `items` returns a whole queue.
     pub(super) fn harm_in_queue(&self, leader: NodeId, items: &dyn Fn(QueueId) -> Option<Vec<i64>>) -> Option<Harm> {
-        let queued = |qid, item| Some(items(qid)?.iter().filter(|own| **own == item).count());
+        let counted = |qid| {
+            let mut counts: BTreeMap<i64, usize> = BTreeMap::new();
+            items(qid)?
+                .into_iter()
+                .for_each(|item| *counts.entry(item).or_default() += 1);
+            Some((qid, counts))
+        };
+        let qids = BTreeSet::from_iter(self.confirmed_items().map(|(qid, _)| qid));
+        let queues = BTreeMap::from_iter(qids.into_iter().filter_map(counted));
+        let queued = |qid, item| Some(queues.get(&qid)?.get(&item).copied().unwrap_or(0));
         let lost = self.confirmed_items().find_map(|(qid, item)| {
-            let confirmed = self.count(qid, &|it| it.item == item && it.confirmed.is_some());
+            let confirmed = self.pushes(qid, item).filter(|it| it.confirmed.is_some()).count();
             // A pop without an answer may have taken any item.
-            let may_have_popped = self.pops(qid, &|pop| pop.answer.is_none()) > 0;
-            let is_lost = confirmed > self.popped(qid, item) + queued(qid, item)? && !may_have_popped;
+            let may_have_popped = || self.pops(qid, &|pop| pop.answer.is_none()) > 0;
+            let is_lost = confirmed > self.popped(qid, item) + queued(qid, item)? && !may_have_popped();
             is_lost.then_some(Harm::Lost { item, leader })
         });
         lost.or_else(|| {
             self.confirmed_items().find_map(|(qid, item)| {
-                let (pushed, popped) = (self.count(qid, &|it| it.item == item), self.popped(qid, item));
+                let (pushed, popped) = (self.pushes(qid, item).count(), self.popped(qid, item));
                 (queued(qid, item)? > pushed.saturating_sub(popped)).then_some(Harm::Surplus {
                     item,
                     pushed,
@@ -91,12 +118,16 @@ impl<'a> Calls<'a> {
     }
 
     fn confirmed_items(&self) -> impl Iterator<Item = (QueueId, i64)> {
-        let confirmed = self.pushed.iter().filter(|it| it.confirmed.is_some());
-        confirmed.map(|it| (it.qid, it.item))
+        self.confirmed.iter().copied()
+    }
+
+    fn pushes(&self, qid: QueueId, item: i64) -> impl Iterator<Item = &Pushed> {
+        self.pushed.get(&(qid, item)).into_iter().flatten()
     }
 
     fn count(&self, qid: QueueId, fits: &dyn Fn(&Pushed) -> bool) -> usize {
-        self.pushed.iter().filter(|it| it.qid == qid && fits(it)).count()
+        let items = self.pushed.range((qid, i64::MIN)..=(qid, i64::MAX));
+        items.flat_map(|(_, pushes)| pushes).filter(|it| fits(it)).count()
     }
 
     fn pops(&self, qid: QueueId, fits: &dyn Fn(&Receipt<'_>) -> bool) -> usize {
@@ -105,9 +136,7 @@ impl<'a> Calls<'a> {
     }
 
     fn popped(&self, qid: QueueId, item: i64) -> usize {
-        self.pops(qid, &|pop| {
-            pop.answer.is_some_and(|(_, answer)| answer == Ok(Answer::Item(item)))
-        })
+        self.popped.get(&(qid, item)).copied().unwrap_or(0)
     }
 
     /// Judges the answer of a pop or a read by the calls that certainly came before it, and by those that may have.
@@ -134,11 +163,13 @@ impl<'a> Calls<'a> {
             _ => return None,
         };
         // An item that was confirmed before this instant is ahead of the one in the answer.
-        let sources = self.pushed.iter().filter(|it| it.qid == qid && Some(it.item) == got);
-        let before = got.map_or(Some(call.sent), |_| sources.map(|it| it.sent).min()?)?;
+        let before = got.map_or(Some(call.sent), |got| self.pushes(qid, got).map(|it| it.sent).min()?)?;
         self.confirmed_items().find_map(|(_, item)| {
-            let ahead = self.count(qid, &|it| it.item == item && is_confirmed_before(it, before));
-            let is_skipped = ahead > may_have_taken(&|taken| taken == item) && self.popped(qid, item) == 0;
+            let ahead = self
+                .pushes(qid, item)
+                .filter(|it| is_confirmed_before(it, before))
+                .count();
+            let is_skipped = ahead > 0 && self.popped(qid, item) == 0 && ahead > may_have_taken(&|taken| taken == item);
             is_skipped.then_some(Harm::Skipped { item, got })
         })
     }
@@ -165,10 +196,10 @@ impl<'a> Calls<'a> {
 mod tests {
     use super::*;
 
-    type Call = (&'static str, Option<Result<Answer, QueueError>>);
+    type Call<'a> = (&'a str, Option<Result<Answer, QueueError>>);
 
     /// Judges calls that follow each other, each with its answer if it has one, and the queue 1 of a leader.
-    fn harm(calls: &[Call], queue: Option<&[i64]>) -> Option<Harm> {
+    fn harm(calls: &[Call<'_>], queue: Option<&[i64]>) -> Option<Harm> {
         let operations = Vec::from_iter(calls.iter().map(|(line, _)| node::command_line::parse(line).unwrap()));
         let receipts = (0..)
             .zip(operations.iter().zip(calls))
@@ -184,8 +215,8 @@ mod tests {
     }
 
     const LEADER: NodeId = NodeId(1);
-    const PUSH: Call = ("push 1 7", Some(Ok(Answer::Pushed)));
-    const POP: Call = ("pop 1", Some(Ok(Answer::Item(7))));
+    const PUSH: Call<'_> = ("push 1 7", Some(Ok(Answer::Pushed)));
+    const POP: Call<'_> = ("pop 1", Some(Ok(Answer::Item(7))));
 
     #[test]
     fn only_a_confirmed_item_that_no_pop_can_have_taken_is_lost() {
@@ -224,6 +255,22 @@ mod tests {
         );
         assert_eq!(harm(&[later, PUSH, top], None), None);
         assert_eq!(harm(&[PUSH, ("pop 1", None), empty], None), None);
+    }
+
+    /// If each item were compared with each other, this test would not end.
+    #[test]
+    fn one_lost_item_is_found_in_a_full_queue_of_different_or_equal_items() {
+        for kinds in [1, 7, 100_000] {
+            let queue = Vec::from_iter((0..100_000).map(|place| place % kinds));
+            let lines = Vec::from_iter(queue.chunks(1_000).map(|items| {
+                let items = String::from_iter(items.iter().map(|item| format!(" {item}")));
+                format!("push 1{items}")
+            }));
+            let mut calls = Vec::from_iter(lines.iter().map(|line| (&**line, PUSH.1)));
+            calls.push(("pop 1", Some(Ok(Answer::Item(0)))));
+            let (&item, rest) = queue[1..].split_last().unwrap();
+            assert_eq!(harm(&calls, Some(rest)), Some(Harm::Lost { item, leader: LEADER }));
+        }
     }
 
     #[test]

@@ -12,6 +12,8 @@ use super::{Harm, Receipt, Witnesses};
 
 /// The most calls, and the most items before them. The answers of a busier run are left to the checkers.
 const CALLS_MAX: usize = 128;
+/// The most items in the pushes of these calls. Each answer makes the recorder look at all of them again.
+const PUSHED_MAX: usize = 4_096;
 /// So many of the last commits and of the last terms are remembered.
 const DECISIONS_MAX: usize = 256;
 
@@ -74,7 +76,7 @@ impl Evidence {
     /// Notes an event, if it begins or answers a call.
     pub fn note_call(&mut self, event: &RunEvent) {
         match &event.what {
-            RunEventKind::Invoked { .. } if self.calls.len() >= CALLS_MAX => {
+            RunEventKind::Invoked { operation, .. } if !self.has_room_for(operation) => {
                 self.overflow = self.overflow.or(Some(event.at));
             }
             RunEventKind::Invoked { call, operation, .. } => self.calls.push(Call {
@@ -96,6 +98,15 @@ impl Evidence {
             }
             _ => {}
         }
+    }
+
+    fn has_room_for(&self, operation: &Operation) -> bool {
+        let pushed = |operation: &Operation| match operation {
+            Operation::Write(write) => write.pushes().map_or(0, |(_, items)| items.len()),
+            Operation::Read(_) => 0,
+        };
+        let operations = self.calls.iter().map(|call| &call.operation).chain([operation]);
+        self.calls.len() < CALLS_MAX && operations.map(pushed).sum::<usize>() <= PUSHED_MAX
     }
 
     /// Notes the items that a node has in its queues or is still to apply, if this is its first state.
@@ -192,5 +203,41 @@ impl Evidence {
             let position = self.found.partition_point(|(then, _)| *then <= at);
             self.found.insert(position, (at, harm));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the harm of a pop that finds the queue empty after confirmed pushes of these sizes.
+    fn harm_after(sizes: &[usize]) -> Vec<Harm> {
+        let pushes = (sizes.iter()).map(|size| (format!("push 1{}", " 7".repeat(*size)), Ok(Answer::Pushed)));
+        let mut evidence = Evidence::default();
+        for (number, (line, result)) in (0..).zip(pushes.chain([("pop 1".to_owned(), Err(QueueError::Empty))])) {
+            let (client, call, operation) = (1, CallNumber(number), line.parse().unwrap());
+            let steps = [
+                RunEventKind::Invoked {
+                    client,
+                    call,
+                    operation,
+                },
+                RunEventKind::Returned { client, call, result },
+            ];
+            for (at, what) in (2 * number..).map(Instant).zip(steps) {
+                evidence.note_call(&RunEvent { at, what });
+            }
+        }
+        Vec::from_iter(evidence.found().iter().map(|(_, harm)| *harm))
+    }
+
+    #[test]
+    fn a_run_with_too_many_calls_or_items_is_left_to_the_checkers() {
+        let skipped = [Harm::Skipped { item: 7, got: None }];
+        let full = [PUSHED_MAX / 8; 8];
+        assert_eq!(harm_after(&[1; CALLS_MAX - 1]), skipped);
+        assert_eq!(harm_after(&full), skipped);
+        assert_eq!(harm_after(&[1; CALLS_MAX]), []);
+        assert_eq!(harm_after(&[&full[..], &[1]].concat()), []);
     }
 }
