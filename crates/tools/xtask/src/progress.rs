@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 /// The time between two lines of progress. A compiler can be silent for minutes, and people then think that it hangs.
 const INTERVAL: Duration = Duration::from_secs(20);
-/// The longest time for a stage. The longest one takes less than half of this on two processors.
+/// The longest time for a stage. The longest one takes two thirds of this on two processors.
 const STAGE_MAX: Duration = Duration::from_secs(60 * 60);
 
 /// Runs a stage, and prints a line every 20 seconds. After an hour, it ends all processes, so the stage fails.
