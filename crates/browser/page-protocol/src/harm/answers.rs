@@ -143,16 +143,12 @@ impl<'a> Calls<'a> {
     fn wrong_answer(&self, call: &Receipt<'_>) -> Option<Harm> {
         let ((ended, answer), qid) = (call.answer?, call.operation.qid()?);
         let is_confirmed_before = |it: &Pushed, at: Instant| it.confirmed.is_some_and(|confirmed| confirmed < at);
-        let may_have_taken = |fits: &dyn Fn(i64) -> bool| {
-            self.pops(qid, &|pop| {
-                let has_taken = |(_, answer)| matches!(answer, Ok(Answer::Item(item)) if fits(item));
-                pop.sent <= ended && pop.answer.is_none_or(has_taken)
-            })
-        };
         let got = match (call.operation, answer) {
             (Operation::Read(Read::Qsize { .. }), Ok(Answer::Size(size))) => {
                 let confirmed = self.count(qid, &|it| is_confirmed_before(it, call.sent));
-                let least = confirmed.saturating_sub(may_have_taken(&|_| true));
+                let has_taken = |(_, answer)| matches!(answer, Ok(Answer::Item(_)));
+                let may_have_taken = self.pops(qid, &|pop| pop.sent <= ended && pop.answer.is_none_or(has_taken));
+                let least = confirmed.saturating_sub(may_have_taken);
                 let taken = self.pops(qid, &|pop| matches!(pop.answer, Some((at, Ok(_))) if at < call.sent));
                 let most = self.count(qid, &|it| it.sent <= Some(ended)).saturating_sub(taken);
                 let nearest = size.min(most as u64).max(least as u64);
@@ -164,12 +160,11 @@ impl<'a> Calls<'a> {
         };
         // An item that was confirmed before this instant is ahead of the one in the answer.
         let before = got.map_or(Some(call.sent), |got| self.pushes(qid, got).map(|it| it.sent).min()?)?;
-        self.confirmed_items().find_map(|(_, item)| {
-            let ahead = self
-                .pushes(qid, item)
-                .filter(|it| is_confirmed_before(it, before))
-                .count();
-            let is_skipped = ahead > 0 && self.popped(qid, item) == 0 && ahead > may_have_taken(&|taken| taken == item);
+        let unanswered = self.pops(qid, &|pop| pop.sent <= ended && pop.answer.is_none());
+        let mut items = self.confirmed_items().filter(|(its_queue, _)| *its_queue == qid);
+        items.find_map(|(_, item)| {
+            let ahead = self.pushes(qid, item).filter(|it| is_confirmed_before(it, before));
+            let is_skipped = self.popped(qid, item) == 0 && ahead.count() > unanswered;
             is_skipped.then_some(Harm::Skipped { item, got })
         })
     }
@@ -255,6 +250,16 @@ mod tests {
         );
         assert_eq!(harm(&[later, PUSH, top], None), None);
         assert_eq!(harm(&[PUSH, ("pop 1", None), empty], None), None);
+    }
+
+    #[test]
+    fn the_skipped_item_is_the_oldest_of_its_own_queue() {
+        let empty = ("pop 1", Some(Err(QueueError::Empty)));
+        for other in ["push 2 7", "push 2 9", "push 2 9 7", "push 2 5"] {
+            let calls = [(other, PUSH.1), ("push 1 7 9", PUSH.1), empty];
+            assert_eq!(harm(&calls, None), Some(Harm::Skipped { item: 7, got: None }));
+            assert_eq!(harm(&[(other, PUSH.1), empty], None), None);
+        }
     }
 
     /// If each item were compared with each other, this test would not end.
