@@ -88,6 +88,25 @@ pub struct Cell {
     pub is_unflushed: bool,
 }
 
+impl Cell {
+    /// Says what the entry is. Only Raft's own rules make a committed entry final.
+    pub fn tooltip(&self, cluster: &Cluster) -> &'static str {
+        match self.content {
+            Content::Term(_) => "The term of this entry",
+            Content::InSnapshot => "An old entry, kept only as its result",
+            Content::SetUp => "An entry that prepares a client or a queue",
+            Content::NoOp => "The first entry of a new leader",
+            Content::Word(_) => "",
+            Content::Members => "An entry that changes the members",
+            Content::NewDisk => "An entry that admits the new disk of a node",
+            Content::Repeat(_) => "The client sent this request again",
+            Content::Write(_) if !self.is_committed => "An entry that this node does not know to be final",
+            Content::Write(_) if cluster.follows_raft() => "A committed entry: it is final",
+            Content::Write(_) => "An entry that this node believes to be final",
+        }
+    }
+}
+
 /// What an entry does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Content {
@@ -472,6 +491,21 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn only_a_committed_entry_under_the_rules_of_raft_is_called_final() {
+        let mut cluster = with_logs(&[&[push(1, 1), push(1, 2)]]);
+        cluster.set(NodeId(1), |node| {
+            node.status.as_mut().unwrap().commit_index = LogIndex(1)
+        });
+        let are_final = |cluster: &Cluster| {
+            let cells = &log_table(cluster, 600, Detail::Plain).rows[0].cells;
+            Vec::from_iter(cells.iter().map(|cell| cell.tooltip(cluster).ends_with("it is final")))
+        };
+        assert_eq!(are_final(&cluster), [true, false]);
+        cluster.rules.wait_for_fsync = false;
+        assert_eq!(are_final(&cluster), [false, false]);
     }
 
     #[test]

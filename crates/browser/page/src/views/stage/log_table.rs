@@ -304,20 +304,15 @@ fn describe_log(screen: &Screen, id: NodeId) -> String {
 
 fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
     let term = cell.term.unwrap_or_default().0.to_string();
-    let (kind, sign, title) = match &cell.content {
-        Content::Term(_) => ("", &*term, "The term of this entry"),
-        Content::InSnapshot => ("replaced", "", "An old entry, kept only as its result"),
-        Content::SetUp => ("set-up", "", "An entry that prepares a client or a queue"),
-        Content::NoOp => ("no-op", "", "The first entry of a new leader"),
-        Content::Word(word) => ("worded", &**word, ""),
-        Content::Members => ("new-members", "", "An entry that changes the members"),
-        Content::NewDisk => ("new-members", "", "An entry that admits the new disk of a node"),
-        Content::Repeat(sign) => ("sent-again", &**sign, "The client sent this request again"),
-        Content::Write(sign) if cell.is_committed && screen.cluster.follows_raft() => {
-            ("", &**sign, "A committed entry: it is final")
-        }
-        Content::Write(sign) if cell.is_committed => ("", &**sign, "An entry that this node believes to be final"),
-        Content::Write(sign) => ("", &**sign, "An entry that this node does not know to be final"),
+    let (kind, sign) = match &cell.content {
+        Content::Term(_) => ("", &*term),
+        Content::InSnapshot => ("replaced", ""),
+        Content::SetUp => ("set-up", ""),
+        Content::NoOp => ("no-op", ""),
+        Content::Word(word) => ("worded", &**word),
+        Content::Members | Content::NewDisk => ("new-members", ""),
+        Content::Repeat(sign) => ("sent-again", &**sign),
+        Content::Write(sign) => ("", &**sign),
     };
     let lost = screen.dare().and_then(|dare| dare.lost_entry);
     let marks = [
@@ -352,9 +347,9 @@ fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
     let words = screen
         .is_unfolded(Part::Logs)
         .then(|| words::in_log(screen.cluster, node, cell.index).join(" "));
-    let title = words.is_none().then_some(title);
+    let title = words.is_none().then(|| cell.tooltip(screen.cluster));
     item(
-        format!("{} {class} {sign} {colour} {width} {words:?} {badge:?}", cell.index),
+        format!("{index} {class} {sign} {colour} {width} {title:?} {words:?} {badge:?}"),
         move || {
             view! { <i class=class title=title data-word=words data-why=question data-term=badge data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
         },
