@@ -14,6 +14,8 @@ use crate::transcript::{Sent, name};
 const TAIL: usize = 4;
 /// A leader that sends no empty append for so long sends none while a follower lacks entries.
 const HEARTBEATS_WITHIN: Duration = Duration::from_millis(1_500);
+/// The most leaders in a row that get the chance to bring all logs up to date.
+const LEADERS_MAX: usize = 5;
 
 fn append_in(sent: &Sent) -> Option<&Append> {
     match &sent.rpc {
@@ -61,6 +63,15 @@ fn has_confirmed(session: &Session<'_>, since: Since, follower: usize, index: i6
         }
     }
     false
+}
+
+/// Reports whether each follower has confirmed the furthest append that the leader has sent since an instant.
+fn are_logs_level(session: &Session<'_>, since: Since) -> bool {
+    let is_current = |sent: &&Sent| append_in(sent).is_some_and(|append| append.term == term_of(session));
+    let end = since.sent(session).filter(is_current).filter_map(end_of).max();
+    end.zip(session.leader).is_some_and(|(end, (_, leader))| {
+        (0..session.options.nodes).all(|node| node == leader || has_confirmed(session, since, node, end))
+    })
 }
 
 /// Counts the appends that followers have accepted since a leader last sent entries that reach further than its earlier ones.
@@ -216,16 +227,16 @@ impl Stage<'_, '_> {
 
     /// Waits until each follower has the leader's whole log. A node that lags cannot win the election that a fault plans for it.
     fn level_logs(&mut self) -> Result<(), Problem> {
-        let (since, nodes) = (Since::now(self.session), self.session.options.nodes);
-        // Some leaders look for the end of a follower's log only when they have a new entry for it.
-        self.write_new_registers()?;
-        self.until(|session| {
-            let is_current = |sent: &&Sent| append_in(sent).is_some_and(|append| append.term == term_of(session));
-            let end = since.sent(session).filter(is_current).filter_map(end_of).max();
-            end.zip(session.leader).is_some_and(|(end, (_, leader))| {
-                (0..nodes).all(|node| node == leader || has_confirmed(session, since, node, end))
-            })
-        })?;
+        for _ in 0..LEADERS_MAX {
+            let (since, term) = (Since::now(self.session), term_of(self.session));
+            // Some leaders look for the end of a follower's log only when they have a new entry for it.
+            self.write_new_registers()?;
+            self.until(|session| term_of(session) > term || are_logs_level(session, since))?;
+            // A node that returns with a high term deposes the leader. The next one has got no new entry, so it gets writes of its own.
+            if term_of(self.session) == term {
+                break;
+            }
+        }
         self.leader = self.session.leader.map_or(self.leader, |(_, leader)| leader);
         Ok(())
     }
