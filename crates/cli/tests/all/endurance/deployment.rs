@@ -81,7 +81,18 @@ impl Deployment {
 
     /// Returns the standard error of a node since its last start.
     pub(super) fn log(&self, id: NodeId) -> String {
-        fs::read_to_string(self.path(&format!("debug/node-{}.err", id.0))).unwrap()
+        fs::read_to_string(self.log_file(id)).unwrap_or_default()
+    }
+
+    /// Removes the log of a node that is about to start. The supervisor replaces it only later, so a test could read the old one.
+    fn remove_log(&self, id: NodeId) {
+        if self.log_file(id).exists() {
+            fs::remove_file(self.log_file(id)).unwrap();
+        }
+    }
+
+    fn log_file(&self, id: NodeId) -> PathBuf {
+        self.path(&format!("debug/node-{}.err", id.0))
     }
 
     /// Runs `ftq store`, which must succeed.
@@ -99,6 +110,7 @@ impl Deployment {
 
     /// Starts `ftq cluster`, and waits for a leader.
     pub(super) fn start(&self) -> Supervisor<'_> {
+        self.config.members().into_iter().for_each(|id| self.remove_log(id));
         let _ = fs::remove_dir_all(self.path("state"));
         let child = command(self.path("ftq"))
             .args(["cluster", "--port", "0", "--dir"])
@@ -186,6 +198,7 @@ impl Supervisor<'_> {
 
     /// Starts a node like a click on a page that closes at once. So the supervisor records the node again.
     pub(super) fn restart(&self, id: NodeId) {
+        self.deployment.remove_log(id);
         let mut socket = TcpStream::connect(&self.page).unwrap();
         socket.set_read_timeout(Some(WITHIN)).unwrap();
         let request = format!(
@@ -219,6 +232,9 @@ impl Supervisor<'_> {
 
     fn find(&self, id: NodeId) {
         eventually(WITHIN, &format!("{id} has booted"), || self.state(id));
+        wait_until(&format!("{id} has logged its start"), || {
+            self.deployment.log(id).contains('\n')
+        });
         self.adopt(id, process_of(&self.deployment.config.folder, id.0));
     }
 
