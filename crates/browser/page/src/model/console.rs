@@ -148,10 +148,10 @@ impl Model {
     fn enter_single_line(&mut self, line: &str) {
         if let Some(command) = queue_items::short_command(line) {
             self.use_shown_queue(command);
-        } else if queue_items::is_meant_as_item(line) {
+        } else if let Some(item) = queue_items::meant_item(line) {
             // The error then says what an item is, and not that "1e155" is no operation.
             let qid = self.shown_qid().unwrap_or(QueueId(1));
-            self.enter(&format!("push {qid} {line}"), Caller::Person, AfterLine::Nothing);
+            self.enter(&format!("push {qid} {item}"), Caller::Person, AfterLine::Nothing);
         } else {
             self.enter(line, Caller::Person, AfterLine::Nothing);
         }

@@ -122,12 +122,17 @@ pub fn short_command(line: &str) -> Option<ShortCommand> {
     }
 }
 
-/// Reports whether a line is one word that begins like a number.
-pub fn is_meant_as_item(line: &str) -> bool {
-    line.split_whitespace().count() == 1
-        && line
-            .trim_start_matches([' ', '+', '-', '.'])
+/// Returns the word that is meant as an item, even if it is none: the only one after `push`, or a lone one that begins like a number.
+pub fn meant_item(line: &str) -> Option<&str> {
+    let is_like_number = |word: &str| {
+        word.trim_start_matches(['+', '-', '.'])
             .starts_with(|sign: char| sign.is_ascii_digit())
+    };
+    match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [name, word] if name.eq_ignore_ascii_case("push") => Some(word),
+        [word] if is_like_number(word) => Some(word),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -149,14 +154,21 @@ mod tests {
         for line in ["42", " Push  42 "] {
             assert_eq!(short_command(line), Some(ShortCommand::Push(42)));
         }
-        assert_eq!(
-            ["1e155", " -2,5", ".5", "pop", "1 2"].map(is_meant_as_item),
-            [true, true, true, false, false]
-        );
         assert_eq!(short_command("POP"), Some(ShortCommand::Use("pop")));
         for line in ["push 1 42", "pop 1", "push", "push x", "create_queue 7", ""] {
             assert_eq!(short_command(line), None, "{line}");
         }
+    }
+
+    #[test]
+    fn a_wrong_item_is_not_taken_for_an_operation_or_an_id() {
+        for word in ["1e155", "-2,5", ".5", "9223372036854775808", "-9223372036854775809"] {
+            for start in ["", " ", "push ", " PUSH  "] {
+                assert_eq!(meant_item(&[start, word].concat()), Some(word));
+            }
+        }
+        assert_eq!(meant_item("push x"), Some("x"));
+        assert_eq!(["pop", "1 2", "push", "push 1 x", "pop 1.5"].map(meant_item), [None; 5]);
     }
 
     #[test]
