@@ -137,6 +137,42 @@ fn a_file_saves_its_episode_its_lesson_and_its_comparison_again() {
 }
 
 #[test]
+fn a_run_that_is_too_much_for_a_link_is_saved_whole() {
+    drive_address(&Site::one_file_address(), |page| {
+        page.go(&format!("{CALM}&nodes=3"));
+        first_screen(page);
+        set_pace(page, "off");
+        page.click("[data-do=push]");
+        story_of(page, "You pushed 42");
+        // These numbers have no pattern, so a link cannot compress them.
+        let mut item = 1_u64;
+        for _ in 0..30 {
+            let items = (0..1_000).map(|_| {
+                item = item.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+                format!(" {}", item >> 1)
+            });
+            page.value_of(&format!("push 1{}", String::from_iter(items)));
+        }
+        page.click(&format!("[data-node='{}']", nodes(page, "leader")[0]));
+        story_of(page, "You crashed the leader");
+
+        page.click("#files summary");
+        page.click("[data-do=copy-link]");
+        page.shows_within(60.0, "#link-dialog", "This is too much for a link.");
+        says(page, "#link-dialog", "a saved page opens the whole run instead");
+        let instead_of_link = saved_by(page, || page.click("[data-do=save-again]"));
+        says(page, "#link-dialog", "Saved as ftqueue-run.html");
+        page.click_text("#link-dialog button", "Close");
+        for html in [instead_of_link, saved_from_share(page)] {
+            page.load("about:blank");
+            page.load(&file_with("run.html", &html));
+            page.branch_within(60.0);
+            page.shows_within(60.0, ".story", "crashed");
+        }
+    });
+}
+
+#[test]
 fn what_a_person_wrote_stays_text_in_a_file_with_logs() {
     drive("?view=simple&nodes=1#own-raft", |page| {
         let log =

@@ -171,6 +171,8 @@ pub enum Question {
     Decision(Vec<u8>),
     /// Carries out an encoded `story::cards::CardRequest`.
     Card(Vec<u8>),
+    /// Asks for an encoded pair: the first instant in the file of the shown run, and the bytes of this file.
+    RunFile,
 }
 
 /// An answer of the recorder.

@@ -46,6 +46,7 @@ impl Tools for Toolbox {
                 Question::Episode(request) => episode_requests::answer(recording, number, &request),
                 Question::Decision(request) => self.searches.decide(recording, number, &request),
                 Question::Trace => files.trace(recording, number),
+                Question::RunFile => files.send_run_file(recording, number),
                 _ => {}
             },
             _ => {}

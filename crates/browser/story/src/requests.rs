@@ -174,6 +174,9 @@ pub enum EpisodeRequest {
     Linked,
 }
 
+/// Why a passage has no [`Link`] if it is too large. A saved page then gets the file of its run.
+pub const TOO_MUCH_FOR_A_LINK: &str = "This is too much for a link. Choose less, or use “Save as a page”.";
+
 /// The link to a passage.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Link {

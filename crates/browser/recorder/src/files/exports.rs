@@ -11,6 +11,7 @@ use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Write};
 use std::rc::Rc;
 
+use node::codec;
 use page_protocol::{Answer, ExportKind, FromRecorder, RunId};
 use raft_core::{Instant, NodeId};
 use timeline::Svg;
@@ -80,13 +81,60 @@ enum Target {
         mime: &'static str,
         /// The first instant of the run that the file contains.
         begins: Instant,
-        /// For a run file: the run, the shown instant, the first saved instant, and the number of earlier tries.
-        saves: Option<(RunId, Instant, Instant, usize)>,
+        /// Only a run file has this.
+        saves: Option<Saving>,
     },
     /// A link to an instant, with its first instant once that is known.
     Link(Rc<Cell<Instant>>),
     /// The answer to a script's question. Its events are sent part by part.
     Answer { number: u32, head: String },
+}
+
+impl Target {
+    /// Returns the number of the question that waits for the bytes, if one does.
+    fn question(&self) -> Option<u32> {
+        match self {
+            Target::File { saves, .. } => saves.and_then(|saving| saving.question),
+            Target::Link(_) => None,
+            Target::Answer { number, .. } => Some(*number),
+        }
+    }
+}
+
+/// One try to fit a run into a file.
+#[derive(Clone, Copy)]
+struct Saving {
+    run: RunId,
+    /// The shown instant.
+    at: Instant,
+    /// The first saved instant.
+    from: Instant,
+    earlier_tries: usize,
+    /// The number of the question that gets the file as its answer. Without one, the browser downloads it.
+    question: Option<u32>,
+}
+
+impl Saving {
+    fn whole(run: RunId, at: Instant, question: Option<u32>) -> Saving {
+        Saving {
+            run,
+            at,
+            from: Instant(0),
+            earlier_tries: 0,
+            question,
+        }
+    }
+
+    /// Returns the next try: it leaves out half of what came before the shown instant.
+    fn shortened(self, recording: &Recording) -> Saving {
+        let Saving { run, at, from, .. } = self;
+        let root_at = recording.runs.get(&run).map_or(at, |run| recording.root_at(run, at));
+        Saving {
+            from: Instant(from.0 + root_at.0.saturating_sub(from.0) / 2),
+            earlier_tries: self.earlier_tries + 1,
+            ..self
+        }
+    }
 }
 
 /// A buffer that an export writes to, and that the recorder empties.
@@ -153,7 +201,7 @@ impl RunFiles {
         };
         let export = match product {
             ExportKind::Link => link_export(recording, run, at),
-            ExportKind::File => return self.save(recording, id, at, Instant(0), 0),
+            ExportKind::File => return self.save(recording, Saving::whole(id, at, None)),
             ExportKind::JsonLines => exports(Format::JsonLines, "jsonl", "application/jsonl"),
             ExportKind::Shiviz => exports(Format::Shiviz, "shiviz.txt", "text/plain"),
             ExportKind::Chrome => exports(Format::Chrome, "chrome.json", "application/json"),
@@ -200,6 +248,16 @@ impl RunFiles {
         self.start_export(recording, Export::new("the trace", to, work));
     }
 
+    /// Answers the page's question for the file of the shown run.
+    pub(crate) fn send_run_file(&mut self, recording: &mut Recording, number: u32) {
+        let (run, at) = recording.shown();
+        if recording.has_lost_its_root(run) {
+            return refuse(recording, Some(number), LOST_ITS_ROOT.to_owned());
+        }
+        let saving = Saving::whole(run.id, at, Some(number));
+        self.save(recording, saving);
+    }
+
     /// Saves what a node did as a text file with one line for each event.
     pub(crate) fn save_activity(&mut self, recording: &mut Recording, node: NodeId) {
         let run = recording.run_shown();
@@ -218,22 +276,27 @@ impl RunFiles {
     }
 
     /// Saves a run as a file: all of it, or as much of its end as fits.
-    fn save(&mut self, recording: &mut Recording, id: RunId, at: Instant, from: Instant, tries: usize) {
-        if tries == TRIES_MAX {
-            return recording.notify(TOO_LARGE_FOR_A_FILE.to_owned());
+    fn save(&mut self, recording: &mut Recording, saving: Saving) {
+        let Saving { at, from, question, .. } = saving;
+        if saving.earlier_tries == TRIES_MAX {
+            return refuse(recording, question, TOO_LARGE_FOR_A_FILE.to_owned());
         }
-        let run = recording.runs.get(&id);
+        let run = recording.runs.get(&saving.run);
         let saved = run.and_then(|run| Some((run, saved_run(recording, run, at, from, Instant::NEVER)?)));
         let Some((run, saved)) = saved else {
-            return recording.notify("The run cannot be saved: it was deleted.".to_owned());
+            return refuse(
+                recording,
+                question,
+                "The run cannot be saved: it was deleted.".to_owned(),
+            );
         };
-        let earlier = earlier_runs(recording, run, at, (tries == 0).then_some(&saved));
+        let earlier = earlier_runs(recording, run, at, (saving.earlier_tries == 0).then_some(&saved));
         let begins = from.max(story_begins(recording, run)).max(earlier.begins);
         let to = Target::File {
             name: format!("{}.ftqr", beginning(&run.labelled(&file_name(&run.name)), begins)),
             mime: "application/octet-stream",
             begins,
-            saves: Some((id, at, from, tries)),
+            saves: Some(saving),
         };
         let work = move |mut out: Written, yielder: Rc<Yielder>| async move {
             out.write_all(&run_file::write_sections(saved, earlier.sections, &yielder, 1.0).await?)
@@ -250,9 +313,9 @@ impl RunFiles {
         }
         if self.exports.queue.len() == QUEUE_MAX {
             let why = format!("{QUEUE_MAX} exports are already waiting. Wait until one is done, or cancel one");
-            return match export.to {
-                Target::Answer { number, .. } => recording.answer(number, Answer::Refused(why)),
-                _ => recording.notify(format!("The export was not started: {why}.")),
+            return match export.to.question() {
+                Some(number) => recording.answer(number, Answer::Refused(why)),
+                None => recording.notify(format!("The export was not started: {why}.")),
             };
         }
         self.exports.queue.push_back(export);
@@ -280,8 +343,10 @@ impl RunFiles {
     /// Passes on the bytes that were written so far.
     fn send_part(&mut self, recording: &mut Recording, export: &Export) {
         match &export.to {
-            Target::File { .. } => self.exports.parts.push(FilePart::Bytes(export.written.take())),
-            Target::Link(_) => {}
+            to @ Target::File { .. } if to.question().is_none() => {
+                self.exports.parts.push(FilePart::Bytes(export.written.take()));
+            }
+            Target::File { .. } | Target::Link(_) => {}
             Target::Answer { number, .. } => {
                 let events = [b"[", &export.written.take()[..], b"]"].concat();
                 recording.answer(*number, Answer::Part(events));
@@ -291,8 +356,11 @@ impl RunFiles {
 
     fn end_export(&mut self, recording: &mut Recording, export: Export, outcome: io::Result<()>) {
         recording.view.panel_is_stale = true;
-        let written = export.written.take();
+        let (written, question) = (export.written.take(), export.to.question());
         match (outcome, export.to) {
+            (Ok(()), Target::File { begins, .. }) if let Some(number) = question => {
+                recording.answer(number, Answer::Bytes(codec::encode(&(begins, written))));
+            }
             (Ok(()), Target::File { name, mime, begins, .. }) => {
                 if begins > Instant(0) {
                     let seconds = begins.0 as f64 / 1e6;
@@ -318,11 +386,11 @@ impl RunFiles {
             (Err(why), Target::File { saves, .. }) => {
                 self.exports.parts.push(FilePart::Nothing);
                 match saves {
-                    Some((id, at, from, tries)) if why.kind() == ErrorKind::FileTooLarge => {
-                        let later = later_start(recording, id, at, from);
-                        self.save(recording, id, at, later, tries + 1);
+                    Some(saving) if why.kind() == ErrorKind::FileTooLarge => {
+                        let saving = saving.shortened(recording);
+                        self.save(recording, saving);
                     }
-                    Some(_) => recording.notify(format!("The run cannot be saved: {why}.")),
+                    Some(_) => refuse(recording, question, format!("The run cannot be saved: {why}.")),
                     None => recording.notify(format!("The export failed: {why}.")),
                 }
             }
@@ -340,13 +408,11 @@ impl RunFiles {
         let Some(export) = self.exports.queue.pop_front() else {
             return;
         };
-        match export.to {
-            Target::File { .. } => self.exports.parts.push(FilePart::Nothing),
-            Target::Link(_) => {}
-            Target::Answer { number, .. } => {
-                let why = format!("{} was cancelled on the page", export.task.title());
-                recording.answer(number, Answer::Refused(why));
-            }
+        if let Some(number) = export.to.question() {
+            let why = format!("{} was cancelled on the page", export.task.title());
+            recording.answer(number, Answer::Refused(why));
+        } else if let Target::File { .. } = export.to {
+            self.exports.parts.push(FilePart::Nothing);
         }
         recording.view.panel_is_stale = true;
     }
@@ -423,10 +489,12 @@ fn link_export(recording: &Recording, run: &Run, at: Instant) -> Export {
     Export::new("the link", to, work)
 }
 
-/// Returns a later first instant for a file: it leaves out half of what came before the shown instant.
-fn later_start(recording: &Recording, id: RunId, at: Instant, from: Instant) -> Instant {
-    let root_at = recording.runs.get(&id).map_or(at, |run| recording.root_at(run, at));
-    Instant(from.0 + root_at.0.saturating_sub(from.0) / 2)
+/// Says why there is no file: in the answer to this question, or else in a notice.
+fn refuse(recording: &mut Recording, question: Option<u32>, why: String) {
+    match question {
+        Some(number) => recording.answer(number, Answer::Refused(why)),
+        None => recording.notify(why),
+    }
 }
 
 impl Export {

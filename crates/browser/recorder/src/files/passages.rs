@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_core::Instant;
 use story::journal::just_before;
-use story::requests::{Link, Passage};
+use story::requests::{Link, Passage, TOO_MUCH_FOR_A_LINK};
 use story::what_if::Change;
 use story::{Claim, Sentence};
 use trace::ClientEvent;
@@ -70,8 +70,7 @@ pub(crate) fn link_to_passage(
     };
     let mut linked: Vec<Linked> = runs.iter().zip(ends).map(describe).collect();
     add_earlier_calls(&mut linked[0], root, root_from, &mut saved);
-    let text = episode_link::write(saved, linked)
-        .ok_or("This is too much for a link. Choose fewer episodes, or send the file of Share ▸ Save run.")?;
+    let text = episode_link::write(saved, linked).ok_or(TOO_MUCH_FOR_A_LINK)?;
     let key = if what_if.is_some() { "what-if" } else { "episode" };
     Ok(Link {
         fragment: format!("{key}={text}"),

@@ -77,7 +77,11 @@ impl Recording {
             ToRecorder::Do(request) => request.is_about_the_instant(),
             ToRecorder::Ask { question, .. } => matches!(
                 question,
-                Question::Settled | Question::FutureStart(_) | Question::Why(..) | Question::Episode(_)
+                Question::Settled
+                    | Question::FutureStart(_)
+                    | Question::Why(..)
+                    | Question::Episode(_)
+                    | Question::RunFile
             ),
             _ => false,
         };

@@ -1,9 +1,10 @@
 //! Exports of a long run are created in small steps: they have a progress, can be cancelled, and have the same content as without steps.
 
-use page_protocol::{ExportKind, FromRecorder, Question, Request, ToRecorder};
-use raft_core::NodeId;
+use node::codec;
+use page_protocol::{Answer, ExportKind, FromRecorder, Question, Request, ToRecorder};
+use raft_core::{Instant, NodeId};
 use recorder::FilePart;
-use test_kit::page::{Page, made, percent, posted, refusal};
+use test_kit::page::{Page, answers, made, percent, posted, refusal};
 use trace::UserAction;
 
 const TRACE: ToRecorder = ToRecorder::Ask {
@@ -136,6 +137,29 @@ fn an_export_can_be_cancelled() {
         let history = String::from_utf8(made(&[], &parts[position..]).unwrap()).unwrap();
         assert!(history.is_empty() || history.starts_with("{:index 0"), "{what:?}");
         assert_eq!(percent(page.recording.panel()), None, "{what:?}");
+    }
+}
+
+#[test]
+fn the_file_for_a_saved_page_is_that_of_save_run_and_is_not_downloaded() {
+    const RUN_FILE: ToRecorder = ToRecorder::Ask {
+        number: 7,
+        question: Question::RunFile,
+    };
+    for branches in [false, true] {
+        let mut page = a_minute(branches);
+        let expected = Answer::Bytes(codec::encode(&(Instant(0), page.make(ExportKind::File))));
+        page.recording.work_in_steps();
+        page.receive(RUN_FILE);
+        let (said, parts, _) = all(&mut page);
+        assert!(
+            answers(&said) == [(7, expected)] && parts.is_empty(),
+            "branches: {branches}"
+        );
+
+        page.receive(RUN_FILE);
+        let refused = refusal(&page.wants(Request::CancelExport));
+        assert!(refused.is_some_and(|why| why.contains("was cancelled")));
     }
 }
 

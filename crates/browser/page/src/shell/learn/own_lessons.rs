@@ -80,7 +80,11 @@ pub(crate) fn teach(request: TeachRequest) {
 pub(crate) fn copy_lesson_link(base64: Option<String>, purpose: LinkUse) {
     let Some(base64) = base64 else {
         clipboard::release();
-        return host::notify("This lesson is too long for a link. Send it as a file.".to_owned());
+        let why = match purpose {
+            LinkUse::Address | LinkUse::Frame => "This lesson is too long for a link. Send it as a file.",
+            LinkUse::Page => "This lesson is too long for a page. Send it as a file.",
+        };
+        return host::notify(why.to_owned());
     };
     let link = link_to(Target::Lesson(&base64));
     match purpose {

@@ -3,7 +3,7 @@
 use leptos::html::Input;
 use leptos::prelude::*;
 use page_protocol::LIVE;
-use story::requests::{EpisodeRequest, Link, Passage};
+use story::requests::{EpisodeRequest, Link, Passage, TOO_MUCH_FOR_A_LINK};
 use story::what_if::Change;
 use translation::link::{LENGTH_WITHOUT_WARNING, Target};
 use translation::saved_page::BEING_SAVED;
@@ -27,14 +27,23 @@ pub(crate) enum Way {
     Page,
 }
 
+/// What a saved page opens with.
+#[derive(Clone, PartialEq)]
+enum Inside {
+    /// The ending of an address.
+    Ending(String),
+    /// The file of the shown run, which holds far more than an address.
+    Run,
+}
+
 #[derive(Clone, Copy, Default)]
 struct Sharing {
     way: RwSignal<Way>,
     /// Whether the next address is saved without a further click. Only the first one is.
     saves_at_once: RwSignal<bool>,
     is_saving: RwSignal<bool>,
-    /// What a saved page opens with; `None` until that is known.
-    ending: RwSignal<Option<String>>,
+    /// `None` until it is known.
+    inside: RwSignal<Option<Inside>>,
     /// The sentences that are only about the link.
     of_link: RwSignal<Vec<String>>,
     /// The episodes to choose from. A what-if has none.
@@ -67,7 +76,7 @@ pub(crate) fn open() {
 pub(crate) fn save_with(ending: String, content: &str) {
     let sharing = sharing().opened(Way::Page);
     sharing.contents.set(vec![content.to_owned()]);
-    sharing.ending.set(Some(ending));
+    sharing.inside.set(Some(Inside::Ending(ending)));
     browser::spawn(sharing.save());
 }
 
@@ -131,7 +140,7 @@ impl Sharing {
         self.address.set(String::new());
         self.contents.set(Vec::new());
         self.of_link.set(Vec::new());
-        self.ending.set(None);
+        self.inside.set(None);
         self.status.set(match self.way.get_untracked() {
             Way::Link => "The link is being made…".to_owned(),
             Way::Page => String::new(),
@@ -152,7 +161,7 @@ impl Sharing {
             count => format!("It plays {count} episodes with their story: {from} … {to}"),
         }];
         if episodes.all[last].ended.is_none() {
-            contents.push("The last episode has not ended yet, so the link stops in its middle.".to_owned());
+            contents.push("The last episode has not ended yet, so it stops in the middle.".to_owned());
         }
         browser::spawn(self.make(passage, None, contents));
     }
@@ -177,6 +186,7 @@ impl Sharing {
         let Link { fragment, from } = match ask(&EpisodeRequest::Link(passage, change)).await {
             _ if self.number.get_untracked() != number => return,
             Ok(link) => link,
+            Err(why) if why == TOO_MUCH_FOR_A_LINK => return self.offer_run_instead().await,
             Err(why) => return self.fail(why),
         };
         let link = link_to(Target::Passage(&fragment));
@@ -189,19 +199,37 @@ impl Sharing {
         let length = link.address.len();
         // The warning about a long link has its length.
         let size = (length <= LENGTH_WITHOUT_WARNING).then(|| format!("It has {length} characters."));
-        self.ending.set(Some(link.ending().to_owned()));
+        self.inside.set(Some(Inside::Ending(link.ending().to_owned())));
         self.of_link.set(size.into_iter().chain(link.warnings).collect());
         self.contents.set(contents);
         self.address.set(link.address);
         match self.way.get_untracked() {
             Way::Link => self.copy().await,
-            Way::Page if self.saves_at_once.get_untracked() => self.save().await,
-            Way::Page => self.status.set("This choice is not saved yet.".to_owned()),
+            Way::Page => self.save_if_first().await,
+        }
+    }
+
+    async fn offer_run_instead(self) {
+        self.inside.set(Some(Inside::Run));
+        self.contents.set(vec![
+            "This is too much to play, so a saved page opens the whole run instead.".to_owned(),
+        ]);
+        match self.way.get_untracked() {
+            Way::Link => self.fail(TOO_MUCH_FOR_A_LINK.to_owned()),
+            Way::Page => self.save_if_first().await,
+        }
+    }
+
+    async fn save_if_first(self) {
+        if self.saves_at_once.get_untracked() {
+            self.save().await;
+        } else {
+            self.status.set("This choice is not saved yet.".to_owned());
         }
     }
 
     async fn save(self) {
-        let Some(ending) = self.ending.get_untracked() else {
+        let Some(inside) = self.inside.get_untracked() else {
             return;
         };
         let number = self.number.get_untracked();
@@ -209,7 +237,10 @@ impl Sharing {
         self.saves_at_once.set(false);
         self.is_saving.set(true);
         self.status.set(BEING_SAVED.to_owned());
-        let outcome = saved_page::save(&ending).await;
+        let outcome = match inside {
+            Inside::Ending(ending) => saved_page::save(&ending).await,
+            Inside::Run => saved_page::save_run().await,
+        };
         self.is_saving.set(false);
         if self.number.get_untracked() == number {
             self.status.set(outcome);
@@ -301,9 +332,9 @@ pub(crate) fn LinkDialog() -> impl IntoView {
                 <button data-do="whole-run" on:click=whole>"Whole run"</button>
             </div>
             <div class="dialog-buttons">
-                <button data-do="save-fresh" hidden=flag(move |_| !is_page() || sharing.ending.read().as_deref() == Some(""))
+                <button data-do="save-fresh" hidden=flag(move |_| !is_page() || sharing.inside.get() == Some(Inside::Ending(String::new())))
                     data-next="[data-do=save-again]" on:click=unless_saving(|_| save_fresh())>"Save with nothing inside"</button>
-                <button data-do="save-again" disabled=flag(move |_| sharing.ending.read().is_none()) on:click=unless_saving(|sharing| browser::spawn(sharing.save()))>
+                <button data-do="save-again" disabled=flag(move |_| sharing.inside.read().is_none()) on:click=unless_saving(|sharing| browser::spawn(sharing.save()))>
                     {text(move |_| if is_page() { "Save again" } else { "Save as a page" }.to_owned())}
                 </button>
                 <button hidden=flag(move |_| is_page()) disabled=flag(move |_| address.read().is_empty()) on:click=act(move || browser::spawn(sharing.copy()))>"Copy again"</button>
