@@ -166,8 +166,8 @@ fn a_run_that_is_too_much_for_a_link_is_saved_whole() {
         for html in [instead_of_link, saved_from_share(page)] {
             page.load("about:blank");
             page.load(&file_with("run.html", &html));
-            page.branch_within(60.0);
             page.shows_within(60.0, ".story", "crashed");
+            page.branch_within(60.0);
         }
     });
 }
