@@ -176,7 +176,7 @@ async function unpack(base64) {
 function enterAddress(saved) {
   // "Start over" leaves an empty query. After a reload, the address has the episode or lesson if the page still showed it.
   const isReload = performance.getEntriesByType("navigation").some((it) => "type" in it && it.type === "reload");
-  if (!saved || /#|[?&](learn|edit)\b|\?$/.test(location.href) || (isReload && !saved.endsWith("=saved-run"))) return;
+  if (!saved || /#|[?&](learn|edit|verdict)\b|\?$/.test(location.href) || (isReload && !saved.endsWith("=saved-run"))) return;
   const address = new URL(location.href);
   if (saved.startsWith("#")) address.hash = saved;
   else for (const [name, value] of new URLSearchParams(saved)) address.searchParams.set(name, value);

@@ -79,6 +79,7 @@ const OTHERS: &[(&str, &[&str])] = &[
     ("cluster", &[]),
     ("learn", &[]),
     ("edit", &[]),
+    ("verdict", &[]),
     ("embed", &["page", "cluster", "logs", "timeline", "console", "lesson"]),
     ("hall", &["on"]),
     ("down", &[]),

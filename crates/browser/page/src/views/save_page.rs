@@ -12,21 +12,21 @@ use crate::shell::sharing::link_to;
 use crate::views::rules::change_verdict;
 use crate::views::what_if::without_rule;
 
-/// Saves the page with what it shows: a won dare as its comparison, a lesson, an edit without a run, an episode, or else nothing.
+/// Saves the page with what it shows: a won dare as its comparison, a lesson, the search in *Rules*, an episode, or else nothing.
 pub(crate) fn save_shown() {
     let has_won = |view: &page_protocol::LessonView| view.dare().is_some_and(DareView::shows_win) && !view.is_elsewhere;
     let lesson = learning().lesson.get_untracked();
     let is_untouched = !model().has_person_acted() && !model().shows_past() && model().shown_run() == LIVE;
-    let edit = browser::find("#rules:not([hidden]) .change-verdict").and_then(|_| untrack(change_verdict::tried_edits));
+    let trial =
+        browser::find("#rules:not([hidden]) .change-verdict").and_then(|_| untrack(change_verdict::address_of_trial));
     if learning().shows_gallery.get_untracked() {
         episode_link::save_with("?learn=".to_owned(), "It opens with Learn.");
     } else if lesson.as_ref().is_some_and(has_won) {
         without_rule::share_dare(Way::Page);
     } else if let Some(address) = address_of_lesson() {
         episode_link::save_with(address, "It opens with this lesson, at its beginning.");
-    } else if let Some(edits) = edit {
-        let address = ["?edit=", &String::from(js_sys::encode_uri_component(&edits))].concat();
-        episode_link::save_with(address, "It opens Rules with this edit, ready to be tried.");
+    } else if let Some((address, content)) = trial {
+        episode_link::save_with(address, content);
     } else if is_untouched {
         episode_link::save_fresh();
     } else {

@@ -58,6 +58,8 @@ pub struct RulesSheet {
     pub shows_trial: bool,
     /// The edits that are to replace the draft as soon as this part of the page has arrived.
     offered: Option<String>,
+    /// The change whose verdict is to be searched by then, as [`Trial::change_text`] writes it.
+    to_judge: Option<String>,
     /// The line whose uses the recorder counts.
     followed: Option<Line>,
     /// Whether harm was found while a person watched the stall, or waited for its run.
@@ -91,12 +93,24 @@ impl Model {
         self.follow_questions();
     }
 
+    /// Opens the sheet, and searches for the verdict on a change.
+    pub(in crate::model) fn offer_change(&mut self, change: String) {
+        self.change_searches().rules.to_judge = Some(change.clone());
+        self.open_rules(Some(change));
+    }
+
     /// Takes offered edits, and lets the recorder count the uses of the line that a person sees.
     pub(in crate::model) fn follow_rules(&mut self) {
         let offered = self.searches.rules.offered.take();
         if let Some(edits) = offered.and_then(|text| trace::edits::parse(&text).ok()) {
             self.searches.rules.draft = Draft::from(&edits);
             self.unfold_row(edits.all().first().map(|edit| Row::Line(edit.line())));
+        }
+        if let Some(change) = self.searches.rules.to_judge.take() {
+            if let Some(rule) = Rule::ALL.iter().find(|rule| rule.name() == change) {
+                self.unfold_row(Some(Row::Switch(*rule)));
+            }
+            self.command_rules(RulesCommand::FindOut);
         }
         self.replace_stall();
         let sheet = &mut self.searches.rules;

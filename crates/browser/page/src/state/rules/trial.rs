@@ -44,6 +44,14 @@ pub enum Search {
 }
 
 impl Trial {
+    /// Returns the change as an address has it: the edits as a person types them, or the name of the switch.
+    pub fn change_text(&self) -> String {
+        match &self.change {
+            ChangeOfRaft::Edits(edits) => Vec::from_iter(edits.all().iter().map(trace::edits::text)).join("; "),
+            ChangeOfRaft::Without(rule) => rule.name().to_owned(),
+        }
+    }
+
     /// Returns the answer in a word or two.
     pub fn headline(&self) -> &'static str {
         match (self.verdict.as_ref().map(|verdict| verdict.kind), &self.search) {

@@ -29,11 +29,16 @@ fn trial_flag(test: fn(&Trial) -> bool) -> Flag {
     Box::new(move || with_trial(test))
 }
 
-/// Returns the edits of the latest search, as a person types them.
-pub(crate) fn tried_edits() -> Option<String> {
-    with_trial(|trial| match &trial.change {
-        ChangeOfRaft::Edits(edits) => Some(Vec::from_iter(edits.all().iter().map(trace::edits::text)).join("; ")),
-        ChangeOfRaft::Without(_) => None,
+/// Returns the ending of an address that leads back to the latest search, and a sentence about what it opens.
+pub(crate) fn address_of_trial() -> Option<(String, &'static str)> {
+    with_trial(|trial| {
+        let (start, content) = match (&trial.verdict, &trial.change) {
+            (Some(_), _) => ("?verdict=", "It opens Rules, and finds this verdict again."),
+            (None, ChangeOfRaft::Edits(_)) => ("?edit=", "It opens Rules with this edit, ready to be tried."),
+            (None, ChangeOfRaft::Without(_)) => return None,
+        };
+        let change = String::from(js_sys::encode_uri_component(&trial.change_text()));
+        Some(([start, &change].concat(), content))
     })
 }
 

@@ -30,7 +30,7 @@ const PARTS: [(&str, &str, u32); 6] = [
     ("lesson", "Lesson", 780),
 ];
 
-/// Applies the settings `embed` and `edit` of the address.
+/// Applies the settings `embed`, `edit` and `verdict` of the address.
 pub(crate) fn start() {
     let part = PARTS
         .into_iter()
@@ -44,6 +44,8 @@ pub(crate) fn start() {
     }
     if let Some(edits) = stored_settings::address_value("edit") {
         send(Command::OpenRules(Some(edits)));
+    } else if let Some(change) = stored_settings::address_value("verdict") {
+        send(Command::FindVerdict(change));
     }
 }
 

@@ -120,6 +120,31 @@ fn a_late_answer_leaves_the_stage_alone_until_a_person_asks_for_its_run() {
 }
 
 #[test]
+fn the_text_of_a_change_leads_another_page_to_the_same_search() {
+    let edits = ["retry_index = refused", "votes_needed = 1; copies_needed = 1"];
+    let edits = edits.map(|text| ChangeOfRaft::Edits(trace::edits::parse(text).unwrap()));
+    let switches = sweep::sample(3, Rule::ALL).map(|rule| ChangeOfRaft::Without(*rule));
+    for changed in edits.into_iter().chain(switches) {
+        let mut sender = Page::calm(0, 1);
+        match &changed {
+            ChangeOfRaft::Edits(edits) => {
+                let texts = Vec::from_iter(edits.all().iter().map(trace::edits::text));
+                sender.send(Command::OpenRules(Some(texts.join("; "))));
+            }
+            ChangeOfRaft::Without(rule) => sender.send(RulesCommand::Unfold(Some(Row::Switch(*rule)))),
+        }
+        sender.send(RulesCommand::FindOut);
+        let mut reader = Page::calm(1, 1);
+        reader.send(Command::FindVerdict(trial(&sender).change_text()));
+        assert_eq!((&trial(&reader).change, reader.searchers.len()), (&changed, 1));
+        assert!(reader.model.searches().rules.shows_trial && reader.model.side_tab() == SideTab::Rules);
+    }
+    let mut reader = Page::calm(0, 1);
+    reader.send(Command::FindVerdict("no such change".to_owned()));
+    assert!(reader.searchers.is_empty() && !reader.model.searches().rules.refusal.is_empty());
+}
+
+#[test]
 fn an_unfolded_line_leads_to_its_uses() {
     let mut page = Page::calm(0, 3);
     page.send(RulesCommand::Unfold(Some(Row::Line(Line::VotesNeeded))));
