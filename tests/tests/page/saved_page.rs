@@ -136,39 +136,77 @@ fn a_file_saves_its_episode_its_lesson_and_its_comparison_again() {
     });
 }
 
-#[test]
-fn a_run_that_is_too_much_for_a_link_is_saved_whole() {
-    drive_address(&Site::one_file_address(), |page| {
-        page.go(&format!("{CALM}&nodes=3"));
-        first_screen(page);
-        set_pace(page, "off");
-        page.click("[data-do=push]");
-        story_of(page, "You pushed 42");
-        // These numbers have no pattern, so a link cannot compress them.
-        let mut item = 1_u64;
-        for _ in 0..30 {
-            let items = (0..1_000).map(|_| {
-                item = item.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-                format!(" {}", item >> 1)
-            });
-            page.value_of(&format!("push 1{}", String::from_iter(items)));
-        }
-        page.click(&format!("[data-node='{}']", nodes(page, "leader")[0]));
-        story_of(page, "You crashed the leader");
+/// Opens a fresh cluster, pushes so many thousands of items, and crashes the leader.
+fn crashes_with_a_large_queue(page: &Page, thousands: usize) {
+    page.go(&format!("{CALM}&nodes=3"));
+    first_screen(page);
+    set_pace(page, "off");
+    page.click("[data-do=push]");
+    story_of(page, "You pushed 42");
+    // These numbers have no pattern, so a link cannot compress them.
+    let mut item = 1_u64;
+    for _ in 0..thousands {
+        let items = (0..1_000).map(|_| {
+            item = item.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            format!(" {}", item >> 1)
+        });
+        page.value_of(&format!("push 1{}", String::from_iter(items)));
+    }
+    page.click(&format!("[data-node='{}']", nodes(page, "leader")[0]));
+    story_of(page, "You crashed the leader");
+}
 
-        page.click("#files summary");
-        page.click("[data-do=copy-link]");
-        page.shows_within(60.0, "#link-dialog", "This is too much for a link.");
+/// Opens a what-if, and saves the page that its refused link offers.
+fn saved_instead_of_link(page: &Page) -> String {
+    page.click(".cluster [data-do=what-if]");
+    page.shows_within(60.0, ".what-if-offers", "had been first?");
+    page.click("[data-do=offer]");
+    page.shows_within(60.0, "#side-by-side[open]", "had been first?");
+    page.click("#side-by-side[open] [data-do=pair-link]");
+    page.shows_within(60.0, "#link-dialog", "This is too much for a link.");
+    saved_by(page, || page.click("[data-do=save-again]"))
+}
+
+#[test]
+fn a_comparison_that_is_too_much_for_a_link_is_saved_with_both_sides() {
+    drive_address(&Site::one_file_address(), |page| {
+        crashes_with_a_large_queue(page, 10);
+        let html = saved_instead_of_link(page);
+        page.load("about:blank");
+        page.load(&file_with("large-comparison.html", &html));
+        page.shows_within(60.0, "#side-by-side[open]", "had been first?");
+    });
+}
+
+#[test]
+fn a_run_that_is_too_much_to_play_is_saved_whole() {
+    drive_address(&Site::one_file_address(), |page| {
+        crashes_with_a_large_queue(page, 30);
+        let of_episode = saved_from_share(page);
+        let of_comparison = saved_instead_of_link(page);
         says(page, "#link-dialog", "a saved page opens the whole run instead");
-        let instead_of_link = saved_by(page, || page.click("[data-do=save-again]"));
+        says(page, "#link-dialog", "The other side of the comparison is not in it.");
         says(page, "#link-dialog", "Saved as ftqueue-run.html");
-        page.click_text("#link-dialog button", "Close");
-        for html in [instead_of_link, saved_from_share(page)] {
+        for html in [of_episode, of_comparison] {
             page.load("about:blank");
             page.load(&file_with("run.html", &html));
-            page.shows_within(60.0, ".story", "crashed");
             page.branch_within(60.0);
+            page.shows_within(60.0, ".story", "crashed");
         }
+    });
+}
+
+#[test]
+fn a_verdict_without_a_run_is_saved() {
+    drive_address(&Site::one_file_address(), |page| {
+        page.go("?view=simple&nodes=1&edit=retry_index+%3D+refused");
+        page.click("[data-do=find-out]");
+        page.shows_within(600.0, "#rules .change-answer", "Nothing found.");
+        let html = saved_from_share(page);
+        page.load("about:blank");
+        page.load(&file_with("verdict.html", &html));
+        page.shows_within(600.0, "#rules .change-answer", "Nothing found.");
+        says(page, "#rules .change-verdict", "What it costs");
     });
 }
 

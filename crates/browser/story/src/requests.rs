@@ -158,7 +158,7 @@ impl Passage {
 pub enum EpisodeRequest {
     /// The [`ToldRun`](crate::ToldRun) of the shown run.
     Story,
-    /// A [`Link`] to a passage, or to one of its what-ifs.
+    /// A [`Link`] to a passage, or to one of its what-ifs. It is `None` if even a saved page could not open so much.
     Link(Passage, Option<Change>),
     /// A [`Still`] for each of these instants of a run.
     Stills(RunId, Vec<Instant>),
@@ -174,9 +174,6 @@ pub enum EpisodeRequest {
     Linked,
 }
 
-/// Why a passage has no [`Link`] if it is too large. A saved page then gets the file of its run.
-pub const TOO_MUCH_FOR_A_LINK: &str = "This is too much for a link. Choose less, or use “Save as a page”.";
-
 /// The link to a passage.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Link {
@@ -184,6 +181,14 @@ pub struct Link {
     pub fragment: String,
     /// Its first instant. It is later than that of the passage if the recorder no longer has the beginning.
     pub from: Instant,
+}
+
+impl Link {
+    /// Reports whether only a saved page should carry it, because it is too long to be pasted and sent.
+    pub fn needs_page(&self) -> bool {
+        const LETTERS_MAX: usize = 250_000;
+        self.fragment.len() > LETTERS_MAX
+    }
 }
 
 /// The result of the search for one kind of what-if.

@@ -63,6 +63,7 @@ pub const IN_FIREFOX: &[&str] = &[
     "policy::nothing_that_the_page_does_is_against_its_policy",
     "promises::when_the_recorder_stops_who_asked_it_and_who_asks_is_told",
     "rollback::a_tab_that_closes_in_the_middle_leaves_one_epoch_or_the_other",
+    "saved_page::a_comparison_that_is_too_much_for_a_link_is_saved_with_both_sides",
     "saved_page::a_file_saves_its_episode_its_lesson_and_its_comparison_again",
     "saved_page::a_file_that_is_cut_off_or_damaged_says_so",
     "saved_page::over_plain_http_only_a_wipe_or_a_reload_erases_a_disk",

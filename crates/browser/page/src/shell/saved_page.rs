@@ -22,7 +22,7 @@ extern "C" {
 /// Saves a file that opens the page with this ending of an address. Returns the sentences about the outcome.
 pub(crate) async fn save(address: &str) -> String {
     if address.len() > ADDRESS_MAX {
-        return "This is too much for a page. Choose fewer episodes, or use Save run.".to_owned();
+        return "This is too much for a page.".to_owned();
     }
     download(&file_name(address), pack_page(address, None)).await
 }

@@ -44,6 +44,10 @@ pub(crate) fn reader(link: &Link) -> Tab {
 }
 
 pub(crate) fn link(tab: &mut Tab, passage: &Passage, change: Option<Change>) -> Link {
+    link_if_it_fits(tab, passage, change).unwrap()
+}
+
+fn link_if_it_fits(tab: &mut Tab, passage: &Passage, change: Option<Change>) -> Option<Link> {
     decode(&tab.ask(&Ask::Link(passage.clone(), change))).unwrap()
 }
 
@@ -246,6 +250,39 @@ fn each_offered_what_if_ends_as_its_words_say_also_for_the_reader_of_its_link() 
     }
     assert!(kinds.len() >= sweep::size(2, 5), "{kinds:?}");
     assert_short("what-ifs", lengths);
+}
+
+#[test]
+#[ignore = "slow: cargo xtask test --only sweeps"]
+fn a_what_if_with_a_large_queue_has_both_sides_until_it_is_too_much_for_a_page() {
+    // These numbers have no pattern, so a link cannot compress them.
+    let mut item = 1_u64;
+    let mut thousand = || {
+        let items = (0..1_000).map(|_| {
+            item = item.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            format!(" {}", item >> 1)
+        });
+        submit(&format!("push 1{}", String::from_iter(items)))
+    };
+    let mut needs_page = Vec::new();
+    for thousands in [3, 4, 7, 12] {
+        let mut actions = Vec::from_iter((0..thousands).map(|_| (3, thousand())));
+        actions.push((10, UserAction::Crash(ONE)));
+        let mut tab = live_tab(1, 0, &actions);
+        let passage = last_live(&mut live_tab(1, 0, &actions[thousands..]));
+        let (_, change, ending) = offers(&mut tab, &passage).remove(0);
+        let link = link_if_it_fits(&mut tab, &passage, Some(change));
+        needs_page.push(link.as_ref().map(Link::needs_page));
+        if let Some(link) = link {
+            let mut reader = reader(&link);
+            let linked: Option<(Passage, Change)> = decode(&reader.ask(&Ask::Linked)).unwrap();
+            let (theirs, same) = linked.unwrap();
+            let read: Pair = decode(&reader.ask(&Ask::Compare(theirs, same))).unwrap();
+            assert_eq!(read.ending, ending, "{thousands},000 items");
+        }
+    }
+    needs_page.dedup();
+    assert_eq!(needs_page, [Some(false), Some(true), None]);
 }
 
 #[test]

@@ -74,7 +74,7 @@ impl RunFiles {
     /// Opens the run of a link. `link` is the text after the `=` of its fragment.
     pub(crate) fn open_link(&mut self, recording: &mut Recording, link: &str) {
         let bytes_max = if episode_link::is_one(link) {
-            4 * episode_link::LETTERS_MAX
+            episode_link::READ_LETTERS_MAX
         } else {
             LINK_BYTES_MAX
         };

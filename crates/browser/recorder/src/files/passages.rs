@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_core::Instant;
 use story::journal::just_before;
-use story::requests::{Link, Passage, TOO_MUCH_FOR_A_LINK};
+use story::requests::{Link, Passage};
 use story::what_if::Change;
 use story::{Claim, Sentence};
 use trace::ClientEvent;
@@ -16,12 +16,12 @@ use crate::run::{Linked, Run};
 use crate::run_file::SavedRun;
 use crate::run_file::episode_link;
 
-/// Returns the link to a passage, with the branch of a what-if if there is one.
+/// Returns the link to a passage, with the branch of a what-if if there is one. It is `None` if it would be too long.
 pub(crate) fn link_to_passage(
     recording: &Recording,
     passage: &Passage,
     what_if: Option<(Change, &Run)>,
-) -> Result<Link, String> {
+) -> Result<Option<Link>, String> {
     const GONE: &str = "This episode is older than the recorded part of the run.";
     let (shown, until) = end_of(recording, recording.runs.get(&passage.run).ok_or(GONE)?, passage);
     let mut runs = with_ancestors(recording, shown)
@@ -70,12 +70,11 @@ pub(crate) fn link_to_passage(
     };
     let mut linked: Vec<Linked> = runs.iter().zip(ends).map(describe).collect();
     add_earlier_calls(&mut linked[0], root, root_from, &mut saved);
-    let text = episode_link::write(saved, linked).ok_or(TOO_MUCH_FOR_A_LINK)?;
     let key = if what_if.is_some() { "what-if" } else { "episode" };
-    Ok(Link {
+    Ok(episode_link::write(saved, linked).map(|text| Link {
         fragment: format!("{key}={text}"),
         from,
-    })
+    }))
 }
 
 /// Returns the run in which a passage ends, and its last instant. One that has nothing to tell after a rollback ends before that.

@@ -25,8 +25,10 @@ use crate::run_file::{Head, Journals, Root, RunFileError, SavedRun, Unanswered, 
 const MAGIC: &[u8; 4] = b"FTQE";
 const VERSION: u8 = 2;
 const START_BYTES: usize = 13;
-/// The most characters of a new link. Firefox opens addresses of up to 1 MiB.
-pub(crate) const LETTERS_MAX: usize = 250_000;
+/// The most characters of a link that is read. Firefox opens addresses of up to 1 MiB.
+pub(crate) const READ_LETTERS_MAX: usize = 1_000_000;
+/// A new link leaves room for the rest of its address.
+const LETTERS_MAX: usize = 990_000;
 /// The most bytes of the inflated content, of its decoded values, and of the inputs that follow from it.
 const BODY_BYTES_MAX: usize = 4 << 20;
 const MEMORY_BYTES_MAX: usize = 48 << 20;

@@ -3,7 +3,7 @@
 use leptos::html::Input;
 use leptos::prelude::*;
 use page_protocol::LIVE;
-use story::requests::{EpisodeRequest, Link, Passage, TOO_MUCH_FOR_A_LINK};
+use story::requests::{EpisodeRequest, Link, Passage};
 use story::what_if::Change;
 use translation::link::{LENGTH_WITHOUT_WARNING, Target};
 use translation::saved_page::BEING_SAVED;
@@ -18,6 +18,7 @@ use crate::views::common::dialog;
 use crate::views::common::widgets::{self, Flag, act, flag, item, list, text};
 
 const DIALOG: &str = "link-dialog";
+const TOO_MUCH_FOR_A_LINK: &str = "This is too much for a link. Use “Save as a page”.";
 
 /// How something is passed on.
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -174,7 +175,8 @@ impl Sharing {
         self.last.set(last);
         if let Some(passage) = episodes.passage((0, last)) {
             let contents = vec![format!(
-                "It plays the whole run with its story, up to {}.",
+                "It plays the run with its story, from {} to {}.",
+                widgets::clock(passage.from),
                 widgets::clock(until)
             )];
             browser::spawn(self.make(Passage { until, ..passage }, None, contents));
@@ -183,23 +185,27 @@ impl Sharing {
 
     async fn make(self, passage: Passage, change: Option<Change>, mut contents: Vec<String>) {
         let (number, wanted) = (self.clear(), passage.from);
-        let Link { fragment, from } = match ask(&EpisodeRequest::Link(passage, change)).await {
+        let made: Link = match ask(&EpisodeRequest::Link(passage, change)).await {
             _ if self.number.get_untracked() != number => return,
-            Ok(link) => link,
-            Err(why) if why == TOO_MUCH_FOR_A_LINK => return self.offer_run_instead().await,
+            Ok(Some(made)) => made,
+            Ok(None) => return self.offer_page(Inside::Run, run_instead(change)).await,
             Err(why) => return self.fail(why),
         };
-        let link = link_to(Target::Passage(&fragment));
-        if from > wanted {
+        let link = link_to(Target::Passage(&made.fragment));
+        if made.from > wanted {
             contents.push(format!(
                 "It lacks everything before {}, because the recording of this run begins there.",
-                widgets::clock(from)
+                widgets::clock(made.from)
             ));
+        }
+        let inside = Inside::Ending(link.ending().to_owned());
+        if made.needs_page() {
+            return self.offer_page(inside, contents).await;
         }
         let length = link.address.len();
         // The warning about a long link has its length.
         let size = (length <= LENGTH_WITHOUT_WARNING).then(|| format!("It has {length} characters."));
-        self.inside.set(Some(Inside::Ending(link.ending().to_owned())));
+        self.inside.set(Some(inside));
         self.of_link.set(size.into_iter().chain(link.warnings).collect());
         self.contents.set(contents);
         self.address.set(link.address);
@@ -209,11 +215,10 @@ impl Sharing {
         }
     }
 
-    async fn offer_run_instead(self) {
-        self.inside.set(Some(Inside::Run));
-        self.contents.set(vec![
-            "This is too much to play, so a saved page opens the whole run instead.".to_owned(),
-        ]);
+    /// Passes on what is too much for a link.
+    async fn offer_page(self, inside: Inside, contents: Vec<String>) {
+        self.inside.set(Some(inside));
+        self.contents.set(contents);
         match self.way.get_untracked() {
             Way::Link => self.fail(TOO_MUCH_FOR_A_LINK.to_owned()),
             Way::Page => self.save_if_first().await,
@@ -263,6 +268,13 @@ impl Sharing {
             field.select();
         }
     }
+}
+
+/// Returns the sentences about a page that has the file of the run in place of a passage, or of its what-if.
+fn run_instead(change: Option<Change>) -> Vec<String> {
+    let why = "This is too much to play, so a saved page opens the whole run instead.";
+    let lack = change.map(|_| "The other side of the comparison is not in it.");
+    [why].into_iter().chain(lack).map(str::to_owned).collect()
 }
 
 /// Returns the episodes as the options of a list. Their values are their positions.

@@ -379,7 +379,7 @@ impl Monkey {
         let (began, count) = (all[position].began, all[position].sentences.len());
         let passage = Passage::of(LIVE, &all, (position, position), self.page.model.now()).unwrap();
         let link = self.page.ask_about_episodes(&EpisodeRequest::Link(passage, None));
-        let link: Link = codec::decode(&link).unwrap();
+        let link = codec::decode::<Option<Link>>(&link).unwrap().unwrap();
         self.page.send(Request::Export(ExportKind::File));
         self.page.wait_until("the file", |page| !page.downloads.is_empty());
         let (name, bytes) = self.page.downloads.remove(0);

@@ -48,7 +48,8 @@ pub(super) fn story_of_file(page: &mut Page) -> Vec<String> {
 pub(super) fn check_link(page: &mut Page, (first, last): (usize, usize), seed: u64) {
     let all = page.model.live_story().episodes().to_vec();
     let passage = Passage::of(LIVE, &all, (first, last), page.model.now()).unwrap();
-    let link: Link = codec::decode(&page.ask_about_episodes(&EpisodeRequest::Link(passage, None))).unwrap();
+    let link: Option<Link> = codec::decode(&page.ask_about_episodes(&EpisodeRequest::Link(passage, None))).unwrap();
+    let link = link.unwrap();
     let text = link.fragment.split_once('=').unwrap().1.to_owned();
     let reader = reader(Command::OpenLink(LinkKind::Episode, text));
     assert_eq!(reader.model.notices(), &[], "seed {seed}");

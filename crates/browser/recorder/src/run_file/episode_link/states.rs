@@ -1,6 +1,6 @@
 //! Stores the state of a node without the keys of its random generators, which follow from its seed.
 //!
-//! The logs need no such care: they are nearly equal, so deflate stores them once.
+//! The logs are nearly equal, so deflate stores them once, as long as the state of a node fits into its window of 32 KiB.
 
 use node::Node;
 use rand::SeedableRng;
