@@ -411,7 +411,7 @@ fn episode_of(scenario: &Scenario) -> Vec<u8> {
     else {
         panic!("there is no link")
     };
-    let link: Link = node::codec::decode(&bytes).unwrap();
+    let link = node::codec::decode::<Option<Link>>(&bytes).unwrap().unwrap();
     recorder::episode_body_of(link.fragment.split_once('=').unwrap().1)
         .unwrap()
         .1
