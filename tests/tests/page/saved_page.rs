@@ -190,8 +190,8 @@ fn a_run_that_is_too_much_to_play_is_saved_whole() {
         for html in [of_episode, of_comparison] {
             page.load("about:blank");
             page.load(&file_with("run.html", &html));
-            page.branch_within(60.0);
             page.shows_within(60.0, ".story", "crashed");
+            page.branch_within(60.0);
         }
     });
 }
