@@ -7,6 +7,7 @@
 
 mod config;
 mod features;
+mod options;
 mod rules;
 
 use serde::{Deserialize, Serialize};

@@ -90,7 +90,8 @@ pub struct Options {
     /// The priorities of nodes, from 0 to [`PRIORITY_MAX`]; give all nodes the same list. When the leader is gone, the voter with the highest
     /// priority starts the first election. No priority deposes a leader, and a node with 0 can still be elected.
     pub priorities: Vec<(NodeId, u8)>,
-    /// Leave this empty. Recorded runs of earlier releases list the peers here that knew only the messages of the paper.
+    /// Leave this empty. Recorded runs of earlier releases list the peers here that knew only the messages of the
+    /// paper.
     pub basic_peers: Vec<NodeId>,
     /// What it means if the node boots from an empty disk.
     pub empty_disk: EmptyDisk,
@@ -99,9 +100,10 @@ pub struct Options {
 /// What a host knows about an empty disk.
 ///
 /// Choose [`New`](Self::New), [`Wiped`](Self::Wiped), [`UnknownUntilAllAnswer`](Self::UnknownUntilAllAnswer),
-/// [`Unknown`](Self::Unknown), [`UnknownStanding`](Self::UnknownStanding) or [`InMemory`](Self::InMemory). The other values exist to
-/// replay old runs. With them, a node *guesses*: it also votes without a leader's admission, when it believes that all members have answered
-/// it. If the members have ever changed, the belief can be wrong, and nodes with intact data can overwrite committed entries.
+/// [`Unknown`](Self::Unknown), [`UnknownStanding`](Self::UnknownStanding) or [`InMemory`](Self::InMemory). The other
+/// values exist to replay old runs. With them, a node *guesses*: it also votes without a leader's admission, when it
+/// believes that all members have answered it. If the members have ever changed, the belief can be wrong, and nodes
+/// with intact data can overwrite committed entries.
 ///
 /// The default is [`New`](Self::New), as in the paper. It loses data if the disk was wiped, so [`crate::NodeSettings`] has another one.
 // Recorded runs store the position of a value, so the order is fixed.
@@ -142,21 +144,6 @@ impl EmptyDisk {
     /// Reports whether a node with this value asks for pre-votes before it knows that it is new.
     pub(crate) fn stands(self) -> bool {
         matches!(self, EmptyDisk::UnknownStanding | EmptyDisk::UnknownUntilAllAnswer)
-    }
-
-    /// Reports whether a node that rejoins with this value guesses. It rejoins as `New` only in recorded runs of earlier releases.
-    pub(crate) fn guesses(self) -> bool {
-        !self.is_unknown() && !matches!(self, EmptyDisk::Wiped | EmptyDisk::InMemory)
-    }
-
-    /// Returns the value with the same meaning with which a node does not guess.
-    #[must_use]
-    pub fn without_guesses(self) -> EmptyDisk {
-        match self {
-            EmptyDisk::WipedGuessing | EmptyDisk::WipedInGrownCluster => EmptyDisk::Wiped,
-            EmptyDisk::UnknownGuessing => EmptyDisk::Unknown,
-            other => other,
-        }
     }
 }
 

@@ -5,18 +5,10 @@ use raft_core::{LogIndex, Machine, Rules, SNAPSHOT_BYTES_MAX};
 use serde::{Deserialize, Serialize};
 
 use crate::codec;
+use crate::compat::snapshot_versions;
 
 /// The version of the snapshot format.
-const SNAPSHOT_VERSION: u8 = 6;
-/// The version of a snapshot that names no disk. A snapshot has the earliest version that fits, so that nodes of earlier versions can
-/// read it.
-const WITHOUT_DISKS: u8 = 5;
-/// The version of a snapshot whose history has no name, either.
-const WITHOUT_NAME: u8 = 4;
-/// The version of a snapshot whose limit of queues is not raised, either.
-const WITH_FIRST_LIMIT: u8 = 3;
-/// The version of a snapshot that also has no keys.
-const WITHOUT_KEYS: u8 = 2;
+pub(crate) const SNAPSHOT_VERSION: u8 = 6;
 
 /// The queues and client sessions of one node.
 ///
@@ -100,17 +92,7 @@ impl Machine for Replica {
     }
 
     fn snapshot(&self) -> Vec<u8> {
-        let version = if self.queues.has_disks() {
-            SNAPSHOT_VERSION
-        } else if self.queues.history().is_some() {
-            WITHOUT_DISKS
-        } else if self.queues.is_queue_limit_raised() {
-            WITHOUT_NAME
-        } else if self.queues.key_count() > 0 {
-            WITH_FIRST_LIMIT
-        } else {
-            WITHOUT_KEYS
-        };
+        let version = snapshot_versions::earliest_for(&self.queues);
         if self.forgets_sessions {
             codec::encode_as(version, &self.queues.without_sessions())
         } else {
@@ -121,7 +103,7 @@ impl Machine for Replica {
     fn restored(&self, snapshot: &[u8]) -> Option<Replica> {
         let version = *snapshot
             .first()
-            .filter(|version| (WITHOUT_KEYS..=SNAPSHOT_VERSION).contains(version))?;
+            .filter(|version| (snapshot_versions::OLDEST..=SNAPSHOT_VERSION).contains(version))?;
         let queues = codec::decode_as(version, SNAPSHOT_BYTES_MAX, snapshot).ok()?;
         Some(Replica { queues, ..*self })
     }

@@ -111,7 +111,7 @@ impl<M: Machine> Raft<M> {
     fn can_rejoin(&self) -> bool {
         self.options.features.rejoin_as_learner
             && self.config.rules.catch_up_after_wipe
-            && self.options.basic_peers.is_empty()
+            && !self.options.has_basic_peers()
             && !self.config.members.contains(&NodeId::NOBODY)
     }
 

@@ -1,8 +1,8 @@
 //! Decides whether a node may vote that an earlier version has restored, and that is still as the restore has left it.
 //!
-//! Such a restore kept the name of the history, so the rules of [`crate::history::restored`] do not apply. The node may have run in this epoch, lost
-//! its disk, and been restored again. So it rejoins if the epoch has had a leader. The voters of the first leader are in a later term, so a
-//! majority remains.
+//! Such a restore kept the name of the history, so the rules of [`crate::history::restored`] do not apply. The node may
+//! have run in this epoch, lost its disk, and been restored again. So it rejoins if the epoch has had a leader. The
+//! voters of the first leader are in a later term, so a majority remains.
 
 use ftqueue::Command;
 use raft_core::{LogIndex, Message, Term};

@@ -1,7 +1,7 @@
 //! Raises the limit of queues when a cluster first needs more.
 //!
-//! Earlier versions refuse the queue after [`FIRST_QUEUES_MAX`]. If a later version just created it, the two would answer the same log
-//! differently. So an entry raises the limit, and all nodes do it at the same index.
+//! Stored logs can contain a request that was refused because it exceeded [`FIRST_QUEUES_MAX`], and a node that applies
+//! such a log again must give the same answer. So an entry raises the limit, and all nodes do it at the same index.
 
 use ftqueue::{Command, FIRST_QUEUES_MAX, FtQueue, Label, QueueError, Read, Write};
 use raft_core::{Input, Payload, Role};

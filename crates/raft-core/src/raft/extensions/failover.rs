@@ -17,7 +17,7 @@ impl<M: Machine> Raft<M> {
     #[cold]
     pub(crate) fn disconnected(&mut self, peer: NodeId, out: &mut Out<M>) {
         // The pre-votes of basic peers are taken for granted, so they could not protect a leader that is alive.
-        let can_ask = self.options.features.pre_vote && self.options.basic_peers.is_empty();
+        let can_ask = self.options.features.pre_vote && !self.options.has_basic_peers();
         if self.leader != Some(peer) || peer == self.config.id || !can_ask {
             return;
         }

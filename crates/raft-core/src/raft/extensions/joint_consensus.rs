@@ -50,7 +50,7 @@ impl<M: Machine> Raft<M> {
         } else {
             latest.planned(change)?
         };
-        if let Some(basic) = plan.ids().find(|id| self.options.basic_peers.contains(id)) {
+        if let Some(basic) = plan.ids().find(|id| self.options.is_basic_peer(*id)) {
             return Err(Refusal::NeedsUpgrade(basic));
         }
         if plan.next_voters().next().is_none() && self.config.rules.keep_last_voter {

@@ -72,7 +72,7 @@ impl<M: Machine> Raft<M> {
         }
         let successor = match to {
             Some(to) if to == self.config.id => return self.read(ticket, out),
-            Some(to) if self.options.basic_peers.contains(&to) => Err(Refusal::NeedsUpgrade(to)),
+            Some(to) if self.options.is_basic_peer(to) => Err(Refusal::NeedsUpgrade(to)),
             Some(to) if !self.can_succeed(to) => Err(Refusal::NotAVoter(to)),
             _ => to.or_else(|| self.best_successor()).ok_or(Refusal::NoSuccessor),
         };
@@ -137,7 +137,7 @@ impl<M: Machine> Raft<M> {
             .position(id)
             .is_some_and(|position| !leader.peers[position].contact.is_rejoining())
             && self.members.in_force.standing(id) == Standing::Voter
-            && !self.options.basic_peers.contains(&id)
+            && !self.options.is_basic_peer(id)
     }
 
     /// Returns the best voter to take over: one that answers, stays a voter and keeps up; among these, the one with the highest priority.

@@ -26,7 +26,7 @@ impl<M: Machine> Raft<M> {
         let (mut votes, asked): (Vec<NodeId>, Vec<NodeId>) = self
             .other_voters()
             .into_iter()
-            .partition(|id| self.options.basic_peers.contains(id));
+            .partition(|id| self.options.is_basic_peer(*id));
         insert(&mut votes, self.config.id);
         if self.tally_votes(&votes).is_enough() && self.rejoining.is_none() {
             return self.campaign(Message::RequestVote, out);

@@ -175,7 +175,7 @@ impl<M: Machine> Raft<M> {
         let request = RequestVote { term, last_log_index: self.log.last_index(), last_log_term: self.log.last_term() };
         for to in self.other_voters() {
             // Extension: in old recorded runs, a peer may know only the paper's messages.
-            let is_basic = self.options.basic_peers.contains(&to);
+            let is_basic = self.options.is_basic_peer(to);
             let ask = if is_basic { Message::RequestVote } else { ask };
             self.send_once_durable(to, ask(request.clone()), LogIndex::ZERO);
         }

@@ -237,8 +237,8 @@ impl From<MemberRequestError> for Problem {
                 Refusal::MembersAreFixed => "members-fixed",
                 Refusal::LastVoter => "last-voter",
                 Refusal::TooManyMembers => "too-many-members",
-                Refusal::BadMember(_) => "member-conflict",
-                Refusal::NeedsUpgrade(_) => "needs-upgrade",
+                // Only the nodes of replayed runs have peers that need an upgrade.
+                Refusal::BadMember(_) | Refusal::NeedsUpgrade(_) => "member-conflict",
                 Refusal::NotAVoter(_) => "not-a-voter",
                 Refusal::NoSuccessor | Refusal::TransferFailed(_) => "transfer-failed",
             }),

@@ -35,7 +35,7 @@ impl World<'_> {
 
     /// Returns the act with which a person's call cannot overtake an earlier one of its side.
     ///
-    /// That is the same act wherever one client has all these calls, so that earlier releases can read most runs.
+    /// If one client has all these calls, it already makes them in order, and the act stays as it is.
     pub fn in_turn(&self, act: &UserAction) -> UserAction {
         if let UserAction::Simulate(SimulatedFault::Call(id, label, operation)) = act {
             let side = self.side_of(*id);
