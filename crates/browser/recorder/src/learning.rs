@@ -132,6 +132,7 @@ impl Learning {
         if !self.is_lesson_run(recording.view.run) {
             self.discard_lesson_run(recording);
         }
+        recording.adopt_lesson_runs();
         (self.open, recording.live_mut().past) = (None, None);
     }
 

@@ -67,8 +67,10 @@ pub(crate) struct Run {
     pub(crate) is_own: bool,
     /// Whether a person has acted in it during this visit.
     pub(crate) is_acted_on: bool,
-    /// Whether the page has computed it as the answer to a question, and can do so again.
+    /// Whether the page has computed it from a question or from the link to an episode, and can do so again.
     pub(crate) is_computed: bool,
+    /// Whether it belongs to the open lesson, which takes it away again unless the learner adds to it.
+    pub(crate) is_in_lesson: bool,
     /// Its end at the time when a person changed the name with which it was opened.
     pub(crate) renamed_at: Option<Instant>,
     /// The journal that a page has written. A branch derives its own, and that of any other run is guessed.
@@ -170,6 +172,7 @@ impl Run {
             is_own: false,
             is_acted_on: false,
             is_computed: false,
+            is_in_lesson: false,
             renamed_at: None,
             journal: None,
             branched_from: None,

@@ -82,19 +82,24 @@ impl OpenedRuns {
 impl RunFiles {
     /// Opens the run of a link. `link` is the text after the `=` of its fragment.
     pub(crate) fn open_link(&mut self, recording: &mut Recording, link: &str) {
-        let bytes_max = if episode_link::is_one(link) {
-            episode_link::READ_LETTERS_MAX
+        // An episode is only watched, and its link brings it back, so it needs none of the person's room.
+        let is_episode = episode_link::is_one(link);
+        let (bytes_max, room) = if is_episode {
+            (episode_link::READ_LETTERS_MAX, RUNS_MAX)
         } else {
-            LINK_BYTES_MAX
+            (LINK_BYTES_MAX, recording.room())
         };
         let base64 = (link.len() <= bytes_max).then(|| link.to_owned());
-        let room = recording.room();
         let from = Source {
             name: "The link".to_owned(),
             unaffected: "Your own cluster runs as usual",
         };
         let work = |yielder: Rc<Yielder>| async move {
-            runs_of_link(&base64.ok_or(RunFileError::LongLink)?, room, &yielder).await
+            let mut opened = runs_of_link(&base64.ok_or(RunFileError::LongLink)?, room, &yielder).await?;
+            for run in &mut opened.runs {
+                run.is_computed = is_episode;
+            }
+            Ok(opened)
         };
         self.start_opening(recording, from, Task::new("the link", work));
     }
@@ -204,7 +209,7 @@ pub(super) fn open_any(recording: &mut Recording, bytes: Vec<u8>) -> Result<(), 
 
 /// Adds the runs of a file and shows the saved instant. If its hash differs from the saved one, a notice says so.
 pub(crate) fn add_opened(recording: &mut Recording, name: &str, opened: OpenedRuns) -> Result<(), RunFileError> {
-    let own = opened.runs.iter().filter(|run| !run.is_computed);
+    let own = opened.runs.iter().filter(|run| !run.is_computed && !run.is_in_lesson);
     check_room(own.count(), recording.room())?;
     let (first, shown) = (recording.next_run, opened.shown());
     recording.next_run += opened.runs.len() as u32;

@@ -79,7 +79,9 @@ impl Learning {
             .or_insert_with(|| empty_start(&open.lesson.setup, start));
         let mut run = scripted_run(start, id, &open.lesson, actions, open.script.len(), end);
         run.notes = recording.runs.remove(&id).map(|old| old.notes).unwrap_or_default();
+        run.is_in_lesson = true;
         open.run = Some(id);
+        recording.adopt_lesson_runs();
         recording.runs.insert(id, run);
         recording.show(id);
         recording.compare(None);

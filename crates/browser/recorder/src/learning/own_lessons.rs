@@ -14,7 +14,7 @@ use super::lesson_link;
 use super::open_lesson::{OpenLesson, refusal};
 use super::recorded_stage::RecordedStage;
 use crate::files::{OpenedRuns, add_opened, runs_of_link};
-use crate::recording::{Recording, cut};
+use crate::recording::{RUNS_MAX, Recording, cut};
 use crate::run::Run;
 use crate::task::{Task, Yielder};
 
@@ -82,9 +82,12 @@ impl Learning {
         &mut self,
         recording: &mut Recording,
         mut open: OpenLesson,
-        opened: OpenedRuns,
+        mut opened: OpenedRuns,
     ) -> Result<(), String> {
         self.close_lesson(recording);
+        for run in &mut opened.runs {
+            run.is_in_lesson = true;
+        }
         open.shown_before = (recording.view.run, recording.view.at);
         let first = RunId(recording.next_run);
         add_opened(recording, "The lesson", opened).map_err(|why| why.to_string())?;
@@ -166,7 +169,7 @@ pub(crate) fn read_lesson_file(recording: &mut Recording, name: &str, bytes: &[u
 
 /// Rebuilds the run of a lesson and plays the script on it.
 pub(super) async fn play_recorded(lesson: &Lesson, yielder: &Yielder) -> Result<(OpenedRuns, Played), String> {
-    let opened = runs_of_link(lesson.run.as_deref().unwrap_or_default(), usize::MAX, yielder).await;
+    let opened = runs_of_link(lesson.run.as_deref().unwrap_or_default(), RUNS_MAX, yielder).await;
     let opened = opened.map_err(|why| format!("the line “run:” has no usable run: {why}"))?;
     let mut stage = RecordedStage::new(lineage_of(&opened), opened.runs[0].first_state(), yielder).await;
     let played = lessons::play(lesson, &mut stage).map_err(|why| why.to_string())?;

@@ -97,7 +97,7 @@ impl Recording {
     /// Restores the latest deletion, or the one that waits for room, and shows what the page showed before it.
     pub(crate) fn undelete(&mut self) {
         let Some(mut deleted) = self.deleted.pop() else { return };
-        let is_own = |run: &&Run| !run.is_recomputable() && !run.is_empty_start();
+        let is_own = |run: &&Run| run.needs_room() && !run.is_empty_start();
         let needed = deleted.runs.iter().filter(is_own).count();
         let lacking = (self.own_count() + needed).saturating_sub(RUNS_MAX.max(deleted.count_before));
         if needed > 0 && lacking > 0 {

@@ -2,7 +2,7 @@
 //!
 //! Only a person's own runs count. A run that the page has computed as an answer, such as that of a verdict, needs no
 //! room until the person adds something to it. The page keeps the latest few of those, because the same question brings
-//! an older one back.
+//! an older one back. The runs of the open lesson need no room, either.
 
 use page_protocol::RunId;
 
@@ -11,8 +11,8 @@ use crate::run::Run;
 
 /// The number of runs, including the live run, from which a person can add no more.
 ///
-/// There can be more than these. A rollback needs its place only at the end of its work, a lesson always opens, and a reload restores what the
-/// last visit had.
+/// There can be more than these. A rollback needs its place only at the end of its work, a lesson can leave its run
+/// behind, and a reload restores what the last visit had.
 pub(crate) const RUNS_MAX: usize = 32;
 /// A notice warns when only so many more runs fit.
 const ROOM_WARNED: usize = 4;
@@ -24,12 +24,17 @@ impl Run {
     pub(crate) fn is_recomputable(&self) -> bool {
         self.is_computed && !self.is_acted_on && self.renamed_at.is_none() && self.notes.is_empty()
     }
+
+    /// Reports whether this run counts towards the person's limit.
+    pub(crate) fn needs_room(&self) -> bool {
+        !self.is_recomputable() && !self.is_in_lesson
+    }
 }
 
 impl Recording {
     /// Counts the person's own runs. The page does not list an empty start, so they could not delete one.
     pub(super) fn own_count(&self) -> usize {
-        let is_own = |run: &&Run| !self.is_empty_start(run.id) && !run.is_recomputable();
+        let is_own = |run: &&Run| !self.is_empty_start(run.id) && run.needs_room();
         self.runs.values().filter(is_own).count()
     }
 
@@ -47,6 +52,14 @@ impl Recording {
             }
             self.runs.remove(&id);
             self.view.is_stale = true;
+        }
+    }
+
+    /// Lets the runs that a lesson leaves behind count as the person's own.
+    pub(crate) fn adopt_lesson_runs(&mut self) {
+        let deleted = self.deleted.iter_mut().flat_map(|deleted| &mut deleted.runs);
+        for run in self.runs.values_mut().chain(deleted) {
+            run.is_in_lesson = false;
         }
     }
 

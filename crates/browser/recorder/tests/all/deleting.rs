@@ -71,12 +71,28 @@ fn refusal(page: &mut Page) -> Option<String> {
 }
 
 /// Starts branches until there are 32 runs. Returns the last one.
-fn fill(page: &mut Page, branches: u64) -> RunId {
+pub(crate) fn fill(page: &mut Page, branches: u64) -> RunId {
     let branches = (0..branches).map(|position| {
         page.look_in(0, 1_000_000 + position);
         page.act(UserAction::FireTimer(NodeId(1))).run
     });
     branches.last().unwrap()
+}
+
+#[test]
+fn the_link_to_an_episode_or_a_what_if_needs_no_room() {
+    for name in ["episode-link.txt", "what-if-link.txt", "dare-link.txt"] {
+        let address = String::from_utf8(crate::released::saved(&format!("2bcf36b9/{name}"))).unwrap();
+        let link = address.trim_end().rsplit_once('=').unwrap().1;
+        let mut page = Page::after(6);
+        page.open_link(link);
+        let last = fill(&mut page, 31);
+        assert_ne!(last, RunId(0), "{name}");
+        page.open_link(link);
+        let said = page.frame();
+        assert_eq!(notices(&said), Vec::<&str>::new(), "{name}");
+        assert!(shown(&said).unwrap().run > last, "{name}");
+    }
 }
 
 /// The person deletes another run to make room. This later deletion must not take the place of the first one.

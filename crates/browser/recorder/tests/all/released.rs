@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use test_kit::page::{Page, notices, shown};
 
 /// Returns a file that was saved with a release. The `README.md` in the folder of the release describes each.
-fn saved(name: &str) -> Vec<u8> {
+pub(crate) fn saved(name: &str) -> Vec<u8> {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/released");
     fs::read(format!("{folder}/{name}")).unwrap()
 }

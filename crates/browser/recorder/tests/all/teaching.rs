@@ -294,6 +294,18 @@ fn a_script_waits_on_a_recorded_run_and_a_mistake_names_its_line() {
 }
 
 #[test]
+fn a_recorded_lesson_opens_although_the_learner_has_no_room_left() {
+    let (draft, _) = failover(&mut Page::after(2));
+    let mut page = Page::after(6);
+    crate::deleting::fill(&mut page, 31);
+    page.open(
+        "mine.txt",
+        format!("title: T\nrun: {}\nstep: S\nsay: Hello", draft.run).into_bytes(),
+    );
+    assert_eq!(open_read(&mut page).captions, ["Hello"]);
+}
+
+#[test]
 fn a_link_survives_a_chat_and_any_damage_is_noticed() {
     let mut page = Page::new(3, 0);
     page.open("mine.txt", SCRIPTED.into());

@@ -6,12 +6,13 @@ use page::model::given_logs::LogsCommand;
 use page::model::player::PlayerCommand;
 use page::model::searches::{Row, RulesCommand};
 use page::model::{Command, Input};
-use page_protocol::{ConfirmableAction, LIVE, LogsRun, Question, Request, RunId};
+use page_protocol::{Bookmark, ConfirmableAction, LIVE, LogsRun, Question, Request, RunId};
 use raft_core::{Instant, Line, NodeId, Rule, Rules};
 use story::Tempo;
 use trace::UserAction;
 
 use super::page::Page;
+use super::site::LESSONS;
 
 /// The most runs that a person can have, with the live one.
 const RUNS_MAX: usize = 32;
@@ -25,7 +26,8 @@ fn at_full_speed(seed: u64) -> Page {
 }
 
 fn notices(page: &Page) -> String {
-    Vec::from_iter(page.model.notices().iter().map(|notice| notice.text.as_str())).join(" ")
+    let texts: Vec<_> = page.model.notices().iter().map(|notice| notice.text.as_str()).collect();
+    texts.join(" ")
 }
 
 fn is_live_run_ablated(page: &Page) -> bool {
@@ -171,6 +173,17 @@ fn runs_that_the_page_computes_need_no_room_and_leave_all_room_to_the_person() {
         show_run_of_logs(&mut page, wanted);
     }
     assert!(branches.iter().all(|id| has_run(&page, *id)));
+}
+
+#[test]
+fn a_lesson_leaves_all_room_to_the_person() {
+    for file in sweep::sample(10, LESSONS.iter().step_by(8)) {
+        let mut page = at_full_speed(0);
+        page.send(Command::OpenLesson(file.clone(), Bookmark::default()));
+        page.wait_for_recorder();
+        let branches: Vec<_> = (1..RUNS_MAX).map(|_| add_branch(&mut page)).collect();
+        assert!(!branches.contains(&LIVE), "{}: {}", file.name, notices(&page));
+    }
 }
 
 #[test]
