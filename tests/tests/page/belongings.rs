@@ -8,6 +8,7 @@ use crate::rules::unfold;
 use crate::time::{look, now_us};
 
 const COMMAND: &str = "[aria-label=Command]";
+const GALLERY_SEARCH: &str = "#gallery input[type=search]";
 
 fn has_value(page: &Page, field: &str, value: &str) {
     let script = format!("return document.querySelector('{field}')?.value ?? ''");
@@ -33,6 +34,17 @@ fn typed_texts_survive_a_reload_although_the_address_had_an_edit() {
         has_value(page, "#rule-field", "2");
         page.click("[data-do=restore-typed]");
         has_value(page, "#rule-field", "1 +");
+
+        page.go("?nodes=1");
+        page.type_into("[data-say=search]", "leader");
+        page.reload();
+        has_value(page, "[data-say=search]", "leader");
+
+        page.click(".top .learn");
+        page.type_into(GALLERY_SEARCH, "figure 8");
+        page.go("?nodes=1");
+        page.click(".top .learn");
+        has_value(page, GALLERY_SEARCH, "figure 8");
 
         page.go("?nodes=1#own-raft");
         page.type_into("#own-raft .pasted", "n1 became leader");

@@ -14,7 +14,7 @@ use super::focus;
 use super::widgets::{self, flag, text};
 use crate::model::Command;
 use crate::shell::host::send;
-use crate::shell::{browser, stored_settings};
+use crate::shell::{browser, stored_settings, typed_text};
 use crate::state::numbers::may_group_thousands;
 use crate::state::settings::Range;
 
@@ -137,11 +137,13 @@ pub(crate) fn line(
     }
 }
 
-/// A field for a search.
+/// The field for the timeline's search.
 pub(crate) fn search(input: NodeRef<Input>, then: Box<dyn Fn(String)>) -> impl IntoView {
     let then = Rc::new(then);
     let again = Rc::clone(&then);
-    let searched = StoredValue::new(String::new());
+    let draft = typed_text::signal("timeline-search");
+    let typing = widgets::on(move |event: Event| draft.set(event_target_value(&event)));
+    let searched = StoredValue::new(draft.get_untracked());
     let typed = widgets::on(move |event: Event| {
         let text = event_target_value(&event);
         searched.set_value(text.clone());
@@ -157,6 +159,7 @@ pub(crate) fn search(input: NodeRef<Input>, then: Box<dyn Fn(String)>) -> impl I
     });
     view! {
         <input node_ref=input type="search" data-say="search" aria-label="Search" placeholder="search"
-            title="Find a word in the events; Enter again, or N, finds the next" on:change=typed on:keydown=pressed />
+            title="Find a word in the events; Enter again, or N, finds the next"
+            value=draft.get_untracked() on:input=typing on:change=typed on:keydown=pressed />
     }
 }

@@ -5,10 +5,10 @@ use leptos::prelude::*;
 use super::places::{Shown, Tool};
 use super::{close, doors, path};
 use crate::model::Command;
-use crate::shell::browser;
 use crate::shell::host::send;
 use crate::shell::learn::learning::{self, learning};
 use crate::shell::learn::learning_path;
+use crate::shell::{browser, typed_text};
 use crate::views::common::widgets::{self, Flag, Text, act, current};
 use crate::views::glossary::glossary;
 
@@ -23,17 +23,20 @@ const SIGHTS: [(&str, &str); 4] = [
 /// All that the gallery shows.
 #[component]
 pub(crate) fn GalleryContent() -> impl IntoView {
-    let shown = Shown::new();
+    let shown = Shown::new(typed_text::signal("gallery-search"));
     let show_home = move || {
         shown.query.set(String::new());
         shown.lists_all.set(false);
     };
-    Effect::new(move |_| {
-        if learning().shows_gallery.get() {
+    Effect::new(move |was_open: Option<bool>| {
+        let is_open = learning().shows_gallery.get();
+        if is_open {
             learning_path::fetch();
-            // An old search would hide the next step.
+        } else if was_open == Some(true) {
+            // An old search would hide the next step when the gallery opens again.
             show_home();
         }
+        is_open
     });
     let back = act(move || {
         show_home();
@@ -79,7 +82,7 @@ pub(crate) fn WelcomeBack() -> impl IntoView {
             send(Command::FetchCards);
         }
     });
-    let doors = Shown::new().doors;
+    let doors = Shown::new(RwSignal::default()).doors;
     let is_hidden: Flag = Box::new(move || !is_due.get() || doors.with(|it| !it.has_progress() || it.next().is_none()));
     view! { <div class="next-step welcome-back" hidden=is_hidden><p>"Welcome back."</p>{doors::next_step(doors)}</div> }
 }

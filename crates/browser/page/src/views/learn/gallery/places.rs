@@ -134,8 +134,7 @@ pub(super) struct Shown {
 }
 
 impl Shown {
-    pub(super) fn new() -> Shown {
-        let query = RwSignal::new(String::new());
+    pub(super) fn new(query: RwSignal<String>) -> Shown {
         let outline: Memo<Outline> = Memo::new(|_| {
             let names: Vec<String> = learning().cards.get().into_iter().map(|card| card.name).collect();
             // While cards arrive, the next step would change under the pointer.
