@@ -21,7 +21,10 @@ pub struct SavedData {
 
 impl Store<'_> {
     /// Copies the data of a running node to the next free folder `node-N/overwritten-K`, and returns that folder.
-    pub(crate) fn save_before_overwrite(self, node: NodeId) -> Result<PathBuf, String> {
+    ///
+    /// # Errors
+    /// The data can't be read, or the copy can't be written.
+    pub fn save_before_overwrite(self, node: NodeId) -> Result<PathBuf, String> {
         let folder = self.config.folder_of(node);
         let new = folder.join(UNFINISHED);
         self.copy_data(node, &new)?;

@@ -132,6 +132,23 @@ fn plan(files: &[&LogFile]) -> RecoveryPlan {
     survey(files).plan.unwrap()
 }
 
+/// After two leaders of one term, different logs can end with the same index and term.
+#[test]
+fn data_is_set_aside_again_if_any_entry_differs_from_the_saved_copy() {
+    let config = config("/data", StorageKind::Log);
+    for changed in 0..log().len() {
+        let disk = FaultyDisk(CrashDisk::default(), String::new());
+        let set_aside = |log: &[Entry<Command>]| {
+            let store = store_on(&disk, &config, &[&LogFile::new(1).with(log, 1)]);
+            store.save_before_overwrite(NodeId(1)).unwrap()
+        };
+        let mut other = log();
+        other[changed].payload = entry(0, 99).payload;
+        let saved = [set_aside(&log()), set_aside(&log()), set_aside(&other)];
+        assert!(saved[0] == saved[1] && saved[1] != saved[2], "{changed}: {saved:?}");
+    }
+}
+
 /// Votes and markers are damaged, too, and neighbours: the first file then has no intact entry that another one has before its damage.
 #[test]
 fn a_flipped_bit_in_another_record_of_each_copy_loses_nothing() {
