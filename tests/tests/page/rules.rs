@@ -59,8 +59,11 @@ fn a_branch_without_a_rule_violates_a_guarantee_and_the_page_names_the_rule() {
         page.counts_within(30.0, "2 needed");
         switch_off(page, "full_majority");
         page.counts_within(30.0, "1 needed");
+        let halved = eventually(30.0, "the instant of the branch", || past(page)["at_us"].as_u64());
         look(page, 1_000);
         page.counts_within(30.0, "2 needed");
+        look(page, halved);
+        page.counts_within(30.0, "1 needed");
     });
 }
 
