@@ -43,8 +43,8 @@
 //! # Extensions
 //!
 //! [`Raft::new`] switches on all [`Features`]; [`NodeSettings::features`] can switch them off.
-//! [`Feature::source`] tells which are FTQueue's own. Numbers without § refer to Ongaro's dissertation, *Consensus: Bridging Theory
-//! and Practice*.
+//! [`Feature::source`] tells which are FTQueue's own. Numbers without § refer to Ongaro's dissertation, *Consensus:
+//! Bridging Theory and Practice*.
 //!
 //! **Leaders that stay (9.6, 6.2, 4.2.3).** Before a node starts a term, it asks whether a majority would vote for it. Nodes that hear a
 //! leader refuse. So a node that was cut off deposes nobody. In return, a leader that hears no majority steps down. FTQueue adds that election

@@ -88,7 +88,8 @@ impl fmt::Display for QueueError {
             QueueError::Empty => f.write_str("the queue is empty"),
             QueueError::Full => write!(
                 f,
-                "full: the limits are {QUEUES_MAX} queues, {QUEUE_ITEMS_MAX} items in a queue and {ITEMS_MAX} items in all queues"
+                "full: the limits are {QUEUES_MAX} queues, {QUEUE_ITEMS_MAX} items in a queue and \
+                 {ITEMS_MAX} items in all queues"
             ),
         }
     }

@@ -68,7 +68,8 @@ pub enum Lack {
     History,
     /// Perhaps anything, because the files are copies, and nothing shows how old they are.
     Unknown,
-    /// Nothing yet, because a restore has written the folder. But a founder that it has missed may continue the old history.
+    /// Nothing yet, because a restore has written the folder. But a founder that it has missed may continue the old
+    /// history.
     Founders,
 }
 

@@ -1,7 +1,7 @@
 //! Golden scripts: each file in `scripts` shows a scenario of a small cluster, as commands with their expected output.
 //!
-//! `UPDATE_GOLDENFILES=1 cargo test -p ftqueue-raft --test all golden::` writes the output again. Read the differences before you
-//! commit them.
+//! `UPDATE_GOLDENFILES=1 cargo test -p ftqueue-raft --test all golden::` writes the output again. Read the differences
+//! before you commit them.
 //!
 //! The output has a line for each
 //!

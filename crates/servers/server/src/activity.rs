@@ -255,7 +255,8 @@ impl Writer {
                     && !failed
                 {
                     tracing::warn!(
-                        "{} cannot be written: {error}. Without it, the node may not notice that an earlier folder is put back",
+                        "{} cannot be written: {error}. Without it, the node may not notice that \
+                         an earlier folder is put back",
                         self.state_file.display()
                     );
                 }

@@ -156,7 +156,8 @@ pub struct ClientHandshake<'a> {
     hello: Hello,
 }
 
-/// The node's side of a handshake: [`ServerHandshake::answer`], [`ServerHandshake::check`], then a greeting or [`refused`].
+/// The node's side of a handshake: [`ServerHandshake::answer`], [`ServerHandshake::check`], then a greeting or
+/// [`refused`].
 pub struct ServerHandshake<'a> {
     secret: &'a Secret,
     hello: Hello,

@@ -93,8 +93,8 @@ pub(super) fn whereabouts(config: &ClusterConfig, nodes: &[NodeId], restored: &R
                  and leave no copy here\n";
     }
     // The copies know nothing of nodes that have joined since.
-    text + "The new history starts when every node of cluster.toml is restored and runs. Until you restore them, nodes on \
-            other machines can continue the old cluster\n"
+    text + "The new history starts when every node of cluster.toml is restored and runs. Until you restore them, \
+            nodes on other machines can continue the old cluster\n"
 }
 
 /// Returns what a person must do about the former members on other machines.

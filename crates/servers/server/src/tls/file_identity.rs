@@ -1,6 +1,7 @@
 //! Keeps a certificate from files up to date, and reports when it expires.
 //!
-//! A thread reads the files again every second. This works however a tool replaces them: in place, by renaming, or through a link, as Kubernetes does.
+//! A thread reads the files again every second. This works however a tool replaces them: in place, by renaming, or
+//! through a link, as Kubernetes does.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -30,7 +31,8 @@ const WARNING_DAYS: u32 = 14;
 /// affected by a renewal.
 pub(crate) struct FileIdentity {
     files: TlsFiles,
-    /// The host of a node. A front end has none: only programs of its users check its certificate, with authorities of their own.
+    /// The host of a node. A front end has none: only programs of its users check its certificate, with authorities of
+    /// their own.
     host: Option<ServerName<'static>>,
     current: Mutex<Arc<Certificate>>,
 }
@@ -114,11 +116,13 @@ impl FileIdentity {
         })
     }
 
-    /// Returns a warning if only an expired authority vouches for the certificate. rustls ignores the dates of an authority.
+    /// Returns a warning if only an expired authority vouches for the certificate. rustls ignores the dates of an
+    /// authority.
     pub(crate) fn expired_authority(&self) -> Option<String> {
-        let (current, now) = (self.current(), UnixTime::now());
+        let current = self.current();
+        let now = UnixTime::now();
         let authorities = certificates(&self.files.authority).ok()?.into_iter();
-        let (valid, expired): (Vec<_>, Vec<_>) = authorities.partition(|it| check_dates(it, now).is_ok());
+        let (valid, expired): (Vec<_>, Vec<_>) = authorities.partition(|authority| check_dates(authority, now).is_ok());
         let vouch = |authorities| {
             let mut roots = RootCertStore::empty();
             roots.add_parsable_certificates(authorities);
@@ -126,7 +130,8 @@ impl FileIdentity {
         };
         (!expired.is_empty() && vouch(expired) && !vouch(valid)).then(|| {
             format!(
-                "the authority in {} has expired or is not valid yet. ftq accepts it, but other clients, such as curl, refuse this server",
+                "the authority in {} has expired or is not valid yet. ftq accepts it, but other clients, \
+                 such as curl, refuse this server",
                 self.files.authority.display()
             )
         })
@@ -180,7 +185,8 @@ impl FileIdentity {
 
     /// Takes the certificate of the files, unless it fails a check that the one in use passes.
     fn renew(&self) -> Result<(), String> {
-        let (old, new) = (self.current(), Certificate::read(&self.files)?);
+        let old = self.current();
+        let new = Certificate::read(&self.files)?;
         if new.chain == old.chain {
             return Ok(());
         }
@@ -209,7 +215,8 @@ impl FileIdentity {
 
 impl Certificate {
     fn read(files: &TlsFiles) -> Result<Certificate, String> {
-        let (chain_file, key_file) = (files.certificate.display(), files.key.display());
+        let chain_file = files.certificate.display();
+        let key_file = files.key.display();
         let chain = certificates(&files.certificate)?;
         let key = PrivateKeyDer::from_pem_slice(system::read_short(&files.key)?.as_bytes());
         let key = key.map_err(|_| format!("{key_file}: it has no complete, unencrypted private key in PEM"))?;
@@ -245,7 +252,8 @@ fn verify(
 
 /// Checks only the dates of a certificate.
 ///
-/// rustls has no function that returns them. But it checks them first (`check_issuer_independent_properties` of webpki), and its error has the date.
+/// rustls has no function that returns them. But it checks them first (`check_issuer_independent_properties` of
+/// webpki), and its error has the date.
 fn check_dates(certificate: &CertificateDer<'_>, at: UnixTime) -> Result<(), Error> {
     match verify(certificate, &[], &RootCertStore::empty(), at) {
         outdated @ Err(Error::InvalidCertificate(

@@ -319,7 +319,7 @@ impl Site {
         let may_rejoin = theirs.node.view().leader.is_none() && self.has(Safeguard::CopiesRejoin);
         let asked = ours.gate.address_to_ask(&ours.addresses, &peer, &credentials);
         let occupant = asked.and_then(|at| self.machines[self.answering(&at)?].awake());
-        let occupant = occupant.map_or(Occupant::Nobody, |it| Occupant::Process(it.number));
+        let occupant = occupant.map_or(Occupant::Nobody, |process| Occupant::Process(process.number));
         let is_tested = self.has(Safeguard::TestedGreetings);
         let Some(ours) = &mut self.machines[judge].process else {
             return false;

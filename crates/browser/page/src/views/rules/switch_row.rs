@@ -39,7 +39,8 @@ pub(super) fn are_described() -> bool {
 /// All switches, with their heading and a search.
 #[component]
 pub(super) fn Switches() -> impl IntoView {
-    let (all, search) = (described(), typed_text::signal("switch-search"));
+    let all = described();
+    let search = typed_text::signal("switch-search");
     let list = move || {
         match all.get() {
         None => view! { <p role="status">"Loading the rules…"</p> }.into_any(),
