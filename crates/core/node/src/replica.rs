@@ -8,7 +8,7 @@ use crate::codec;
 use crate::compat::snapshot_versions;
 
 /// The version of the snapshot format.
-pub(crate) const SNAPSHOT_VERSION: u8 = 6;
+const SNAPSHOT_VERSION: u8 = 6;
 
 /// The queues and client sessions of one node.
 ///
@@ -92,7 +92,7 @@ impl Machine for Replica {
     }
 
     fn snapshot(&self) -> Vec<u8> {
-        let version = snapshot_versions::earliest_for(&self.queues);
+        let version = snapshot_versions::earlier_for(&self.queues).unwrap_or(SNAPSHOT_VERSION);
         if self.forgets_sessions {
             codec::encode_as(version, &self.queues.without_sessions())
         } else {

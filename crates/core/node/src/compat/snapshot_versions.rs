@@ -4,8 +4,6 @@
 
 use ftqueue::FtQueue;
 
-use crate::replica::SNAPSHOT_VERSION;
-
 /// The version of a snapshot that names no disk.
 const WITHOUT_DISKS: u8 = 5;
 /// The version of a snapshot whose history has no name, either.
@@ -15,17 +13,17 @@ const WITH_FIRST_LIMIT: u8 = 3;
 /// The version of a snapshot that also has no keys.
 pub(crate) const OLDEST: u8 = 2;
 
-/// Returns the version for a snapshot of these queues.
-pub(crate) fn earliest_for(queues: &FtQueue) -> u8 {
+/// Returns the version for a snapshot of these queues, or `None` if only the current version can hold them.
+pub(crate) fn earlier_for(queues: &FtQueue) -> Option<u8> {
     if queues.has_disks() {
-        SNAPSHOT_VERSION
+        None
     } else if queues.history().is_some() {
-        WITHOUT_DISKS
+        Some(WITHOUT_DISKS)
     } else if queues.is_queue_limit_raised() {
-        WITHOUT_NAME
+        Some(WITHOUT_NAME)
     } else if queues.key_count() > 0 {
-        WITH_FIRST_LIMIT
+        Some(WITH_FIRST_LIMIT)
     } else {
-        OLDEST
+        Some(OLDEST)
     }
 }
