@@ -52,6 +52,11 @@ pub(crate) enum TesterLine<'a> {
     Fails(&'a str, Option<Guarantee>),
 }
 
+/// Reports whether the message of a failed test could also be a remark, which Go prints in the same form.
+pub(crate) fn may_be_remark(message: &str) -> bool {
+    message.contains(".go:") && !FAILURES.iter().any(|words| message.contains(words))
+}
+
 /// Reports whether a text is the output of tests. All nodes of a test print into the same file.
 pub(crate) fn has_tests(text: &str) -> bool {
     ["Test (", "=== RUN", "--- FAIL", "... Passed"]

@@ -428,6 +428,33 @@ fn a_link_and_a_page_have_the_same_leaders_and_verdicts_but_no_unused_word() {
 }
 
 #[test]
+fn a_failed_test_shares_its_last_message_but_not_its_earlier_remarks() {
+    let roles: String = (0..12)
+        .map(|step| {
+            let role = ["candidate", "leader", "follower"][step % 3];
+            format!(
+                "10:00:{step:02}.000 S{} T{} became {role}\n",
+                step / 3 % 3,
+                1 + step / 3
+            )
+        })
+        .collect();
+    let remarks = SECRETS
+        .map(|secret| format!("    setup_test.go:10: using password {secret}\n"))
+        .concat();
+    let message = "    test_test.go:55: the log is too long\n";
+    let head = "--- FAIL: TestElection (3.0s)\n";
+    for end in [[head, &remarks, message], [&remarks, message, head]] {
+        let text = format!("=== RUN   TestElection\n{roles}{}FAIL\n", end.concat());
+        let mut sender = session_of_files(&[("test.log".to_owned(), text)]);
+        sender.take_responses();
+        let (_, shared) = received(&mut sender, Request::Link);
+        assert!(shared.contains("the log is too long"), "{shared}");
+        assert!(!SECRETS.iter().any(|secret| shared.contains(secret)), "{shared}");
+    }
+}
+
+#[test]
 fn the_preview_has_exactly_what_is_shared_and_everything_only_on_request() {
     let mut texts = samples().remove(0);
     texts[0].1 = with_secrets(&texts[0].1);

@@ -6,6 +6,7 @@ use observed::{Call, Clock, Event, Evidence, Kind, Level, Line, NodeName, Run};
 
 use super::words::words;
 use crate::files::Files;
+use crate::go_test;
 use crate::patterns::Patterns;
 use crate::reading::read;
 
@@ -84,6 +85,7 @@ impl Outline {
 
 impl RunOutline {
     fn of(mut run: Run, note_line: &mut impl FnMut(Line)) -> RunOutline {
+        forget_remarks(&mut run.events);
         for event in &mut run.events {
             note_line(std::mem::take(&mut event.line));
             if let Kind::Warning(quotation) | Kind::Note(quotation) = &mut event.kind {
@@ -104,6 +106,19 @@ impl RunOutline {
             calls: run.calls,
             clock: run.clock,
             evidence: run.evidence,
+        }
+    }
+}
+
+/// Empties what a failed Go test has printed before the message that ended it.
+fn forget_remarks(events: &mut [Event]) {
+    let messages = events.iter_mut().rev().filter_map(|event| match &mut event.kind {
+        Kind::Failure(message, guarantee) if message.contains(".go:") => Some((message, *guarantee)),
+        _ => None,
+    });
+    for (message, guarantee) in messages.skip(1) {
+        if guarantee.is_none() && go_test::may_be_remark(message) {
+            *message = "".into();
         }
     }
 }
