@@ -146,6 +146,8 @@ fn a_computer_that_is_too_busy_for_the_timers_is_told_of() {
             page.resize(width, 900);
             crate::fitting::is_whole(page, "header .busy button");
             crate::fitting::covers_no_control(page, "header .busy");
+            let flaws = crate::simple_layout::flaws(page);
+            assert!(!flaws.iter().any(|flaw| flaw.contains("busy")), "{flaws:#?}");
         }
         page.click("header .busy button");
         let rate = page.status().rate;

@@ -65,7 +65,7 @@ fn Circumstances() -> impl IntoView {
             <button class="pill warn" title="The timers do not fit the delays of the links" hidden=flag(|model| !settings::are_timers_too_short(model))
                 on:click=act(settings::open_at_timers)>"timers too short"</button>
             <span class="pill warn busy" role="status" hidden=flag(|model| model.too_busy().is_none())>
-                <span title=text(|model| model.too_busy().map(|busy| busy.to_string()).unwrap_or_default())>
+                <span class="sr-only">
                     {text(|model| model.too_busy().map(|busy| format!("{busy} ")).unwrap_or_default())}
                 </span>
                 <button title=text(|model| model.too_busy().map(|busy| busy.to_string()).unwrap_or_default())
