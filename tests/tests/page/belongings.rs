@@ -76,6 +76,9 @@ fn a_mistake_in_the_address_is_named() {
         );
         page.go("?nodes=1&lang=de&edit=copies_needed = voters / 2 + 2");
         says(page, ".notices", "+ als %2B");
+        page.go("?nodes=1&lang=en&learn=nosuch");
+        page.shows_within(30.0, "#gallery .notice", "There is no lesson “nosuch”");
+        page.click("#gallery .notice [aria-label=Dismiss]");
         page.go("?nodes=1#loss=10");
         says(page, ".notices", "loss: settings belong after the ? and before the #.");
     });

@@ -8,5 +8,6 @@ pub(crate) mod focus;
 pub(crate) mod folding;
 pub(crate) mod log_terms;
 pub(crate) mod menu;
+pub(crate) mod notice;
 pub(crate) mod screen;
 pub(crate) mod widgets;

@@ -4,14 +4,15 @@ use leptos::html::Input;
 use leptos::prelude::*;
 use page_protocol::LIVE;
 
-use crate::model::{Command, Model};
+use crate::model::Model;
 use crate::shell::browser::{self, builds};
-use crate::shell::host::{model, send, show_notice};
+use crate::shell::host::{model, show_notice};
 use crate::shell::learn::learning::learning;
 use crate::shell::signals::signals;
 use crate::shell::site_data::ask_a_person;
 use crate::state::notices::Notice;
 use crate::views::asking::question_views;
+use crate::views::common::notice::dismissible;
 use crate::views::common::widgets::{act, flag, text};
 use crate::views::rules::MissingRule;
 use crate::views::rules::verdict::ViolationNotice;
@@ -40,15 +41,7 @@ pub(crate) fn Notices() -> impl IntoView {
         <MissingRule />
         <StorageNotice />
         <LinkToCopy />
-            {move || shown().map(|notice| view! {
-                <div class="notice">
-                    <span>{notice.text.clone()}</span>
-                    <button hidden={!notice.offers_reload} on:click=act(builds::reload)>"Reload"</button>
-                    <button aria-label="Dismiss" on:click=act(move || {
-                        send(Command::Dismiss(notice.clone()));
-                    })>"✕"</button>
-                </div>
-            }).collect_view()}
+        {move || shown().map(dismissible).collect_view()}
     }
 }
 

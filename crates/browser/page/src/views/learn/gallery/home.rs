@@ -8,7 +8,9 @@ use crate::model::Command;
 use crate::shell::host::send;
 use crate::shell::learn::learning::{self, learning};
 use crate::shell::learn::learning_path;
+use crate::shell::signals::signals;
 use crate::shell::{browser, typed_text};
+use crate::views::common::notice::dismissible;
 use crate::views::common::widgets::{self, Flag, Text, act, current};
 use crate::views::glossary::glossary;
 
@@ -47,6 +49,11 @@ pub(crate) fn GalleryContent() -> impl IntoView {
     let lacks_list: Flag = Box::new(move || !shown.lists_all.get() && shown.found.read().is_none());
     // Tiles ask for their stills, so they exist only while they are seen.
     let body = Memo::new(move |_| (learning().shows_gallery.get() && !shown.is_empty()).then(|| shown.shows_list()));
+    // The gallery covers the panel that has the notices.
+    let notices = move || {
+        let is_open = learning().shows_gallery.get();
+        is_open.then(|| signals().notices.get().into_iter().map(dismissible).collect_view())
+    };
     view! {
         <div class="gallery-head">
             <h2>{heading}</h2>
@@ -55,6 +62,7 @@ pub(crate) fn GalleryContent() -> impl IntoView {
                 on:input=widgets::on(move |event: web_sys::Event| shown.query.set(event_target_value(&event))) />
             <button class="gallery-close" aria-label="Close the gallery" on:click=act(close)>"×"</button>
         </div>
+        <div class="gallery-notices" role="alert">{notices}</div>
         <div class="gallery-status">
             <button class="quiet" data-do="home" hidden=lacks_list on:click=back>"‹ Back to the overview"</button>
             <p role="status">{status}</p>
