@@ -192,7 +192,12 @@ pub enum LaterEffect {
     /// replace them.
     StoreTypedRules(String),
     /// Stores the text of *Set up logs* for the next visit.
-    StoreLogs(String),
+    StoreLogs {
+        /// The present text.
+        text: String,
+        /// The texts that *Undo* brings back, oldest first.
+        earlier: Vec<String>,
+    },
     /// Removes the link from the address if it has these logs.
     RemoveLinkToLogs(String),
     /// Saves the file that has come with the recorder's messages, under this name.

@@ -13,7 +13,12 @@ const STORED_BYTES_MAX: usize = 20_000;
 #[derive(Clone, Debug)]
 pub enum LogsCommand {
     /// Takes the text of the last visit or the usual one, unless there are answers already.
-    Begin(String),
+    Begin {
+        /// That text.
+        text: String,
+        /// The texts that [`LogsCommand::Undo`] could bring back before a reload.
+        earlier: Vec<String>,
+    },
     /// Takes a typed text.
     Type(String),
     /// Replaces the text, so that [`LogsCommand::Undo`] brings it back.
@@ -56,8 +61,12 @@ impl Model {
     pub(super) fn command_logs(&mut self, command: LogsCommand) {
         let setup = &mut self.logs_setup;
         match command {
-            LogsCommand::Begin(_) if setup.report.is_some() => {}
-            LogsCommand::Begin(text) | LogsCommand::Type(text) => self.set_logs_text(text),
+            LogsCommand::Begin { .. } if setup.report.is_some() => {}
+            LogsCommand::Begin { text, earlier } => {
+                setup.earlier = earlier;
+                self.set_logs_text(text);
+            }
+            LogsCommand::Type(text) => self.set_logs_text(text),
             LogsCommand::Replace(text) => self.replace_logs_text(text),
             LogsCommand::OpenLinked(text) if text == setup.text => {}
             LogsCommand::OpenLinked(text) => {
@@ -87,7 +96,12 @@ impl Model {
 
     fn set_logs_text(&mut self, text: String) {
         if text.len() <= STORED_BYTES_MAX {
-            self.later_effect(LaterEffect::StoreLogs(text.clone()));
+            let mut earlier = self.logs_setup.earlier.clone();
+            earlier.retain(|text| text.len() <= STORED_BYTES_MAX);
+            self.later_effect(LaterEffect::StoreLogs {
+                text: text.clone(),
+                earlier,
+            });
         }
         self.show_logs_text(text);
     }

@@ -2,19 +2,29 @@
 
 use web_sys::UrlSearchParams;
 
-use super::browser;
 use super::browser::site_storage::Store;
+use super::{browser, typed_text};
 
 /// The name of the text in the browser's storage, and after the `#` of a link.
 const KEY: &str = "logs";
+/// The name of the replaced texts in the tab's storage, and what stands between them.
+const EARLIER: &str = "earlier-logs";
+const SEPARATOR: &str = "\0";
 
 /// Returns the text of the last visit.
 pub(crate) fn stored() -> Option<String> {
     Store::Local.get(KEY)
 }
 
-pub(super) fn store(text: &str) {
+/// Returns the texts that *Undo* could bring back before this tab was reloaded.
+pub(crate) fn stored_earlier() -> Vec<String> {
+    let stored = typed_text::stored(EARLIER).unwrap_or_default();
+    stored.split_terminator(SEPARATOR).map(str::to_owned).collect()
+}
+
+pub(super) fn store(text: &str, earlier: &[String]) {
     Store::Local.set(KEY, text);
+    typed_text::store(EARLIER, &earlier.join(SEPARATOR));
 }
 
 /// Returns the logs in this tab's address, without the punctuation that a chat model may have added.

@@ -123,7 +123,7 @@ fn carry_out(effect: LaterEffect) {
             typed_text::store(typed_text::RULES, &text);
             browser::remove_fields(&[EDIT, VERDICT]);
         }
-        LaterEffect::StoreLogs(text) => given_logs::store(&text),
+        LaterEffect::StoreLogs { text, earlier } => given_logs::store(&text, &earlier),
         LaterEffect::RemoveLinkToLogs(text) => {
             if given_logs::linked_in_address() == Some(text) {
                 browser::remove_hash();

@@ -14,7 +14,7 @@ use super::common::{dialog, log_terms};
 use crate::model::Command;
 use crate::model::given_logs::{LogsCommand, LogsSetup};
 use crate::shell::browser::{self, clipboard};
-use crate::shell::given_logs::{linked_in_address, stored};
+use crate::shell::given_logs::{linked_in_address, stored, stored_earlier};
 use crate::shell::host::{model, send};
 use crate::shell::learn::learning::learning;
 use crate::shell::replies::ask_recorder;
@@ -93,7 +93,10 @@ fn has_run(report: &LogsReport) -> bool {
 
 /// Opens the dialog.
 pub(super) fn open() {
-    send(LogsCommand::Begin(stored().unwrap_or_else(|| EXAMPLES[1].1.to_owned())));
+    send(LogsCommand::Begin {
+        text: stored().unwrap_or_else(|| EXAMPLES[1].1.to_owned()),
+        earlier: stored_earlier(),
+    });
     dialog::open(DIALOG);
 }
 

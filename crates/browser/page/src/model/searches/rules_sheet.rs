@@ -16,6 +16,9 @@ use crate::state::rules::address::{self, Wish};
 use crate::state::rules::draft::Draft;
 use crate::state::rules::trial::{Search, Trial};
 
+/// Stands between the drafts in the browser's storage. No stored draft contains it.
+const SEPARATOR: &str = "\u{100}";
+
 /// A row of the sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Row {
@@ -70,6 +73,8 @@ pub struct RulesSheet {
     offered: Option<String>,
     /// The draft as the person has last typed it. An offered edit leaves it alone.
     typed: Draft,
+    /// What the person had typed before they began to change an offered edit, oldest first.
+    set_aside: Vec<Draft>,
     /// The line whose uses the recorder counts.
     followed: Option<Line>,
     /// Whether harm was found while a person watched the stall, or waited for its run.
@@ -79,6 +84,11 @@ pub struct RulesSheet {
 impl RulesSheet {
     /// Reports whether an offered edit has replaced lines that the person had typed.
     pub fn has_replaced_typed(&self) -> bool {
+        self.hides_typed() || !self.set_aside.is_empty()
+    }
+
+    /// Reports whether the sheet shows an untouched offered edit instead of typed lines.
+    fn hides_typed(&self) -> bool {
         self.typed != self.draft && self.typed.changed().next().is_some()
     }
 
@@ -110,7 +120,8 @@ impl Model {
 
     fn begin_rules(&mut self, stored: &str, fields: &[(String, String)]) {
         let sheet = &mut self.searches.rules;
-        sheet.typed = Draft::from_stored(stored);
+        sheet.set_aside = stored.split(SEPARATOR).map(Draft::from_stored).collect();
+        sheet.typed = sheet.set_aside.pop().unwrap_or_default();
         if sheet.draft == Draft::default() {
             sheet.draft = sheet.typed.clone();
         }
@@ -166,10 +177,18 @@ impl Model {
             }
             RulesCommand::Begin { stored, fields } => self.begin_rules(&stored, &fields),
             RulesCommand::Type(line, text) => {
+                if sheet.hides_typed() {
+                    sheet.set_aside.push(sheet.typed.clone());
+                }
                 sheet.draft.set(line, text);
                 self.store_typed_rules();
             }
             RulesCommand::RestoreTyped => {
+                if !sheet.hides_typed()
+                    && let Some(earlier) = sheet.set_aside.pop()
+                {
+                    sheet.typed = earlier;
+                }
                 let typed = sheet.typed.clone();
                 self.show_draft(typed);
                 self.store_typed_rules();
@@ -192,8 +211,9 @@ impl Model {
     fn store_typed_rules(&mut self) {
         let sheet = &mut self.searches.rules;
         sheet.typed = sheet.draft.clone();
-        let stored = sheet.typed.to_stored();
-        self.later_effect(LaterEffect::StoreTypedRules(stored));
+        let drafts = sheet.set_aside.iter().chain([&sheet.typed]);
+        let stored: Vec<_> = drafts.map(Draft::to_stored).collect();
+        self.later_effect(LaterEffect::StoreTypedRules(stored.join(SEPARATOR)));
     }
 
     fn unfold_row(&mut self, row: Option<Row>) {

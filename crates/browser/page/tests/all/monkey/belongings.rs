@@ -124,6 +124,48 @@ fn a_link_replaces_no_typed_text_for_good() {
     assert_eq!((&*page.model.logs_setup().text, &*page.site.typed_logs), ("3", "1 2"));
 }
 
+#[test]
+fn own_lines_come_back_after_the_edits_of_links_were_changed() {
+    for (links, is_reloaded) in [(1, false), (1, true), (3, false), (3, true)] {
+        let mut page = Page::calm(0, 1);
+        page.send(RulesCommand::Type(Line::VotesNeeded, "voters".to_owned()));
+        for link in 0..links {
+            page.begin_rules(&[("edit", "copies_needed = 1")]);
+            page.send(RulesCommand::Type(Line::CopiesNeeded, "1 + ".to_owned()));
+            page.send(RulesCommand::Type(Line::CopiesNeeded, format!("1 + {link}")));
+        }
+        if is_reloaded {
+            page.reload();
+        }
+        for link in (0..links).rev() {
+            let sheet = &page.model.searches().rules;
+            assert_eq!(sheet.draft.text(Line::CopiesNeeded), format!("1 + {link}"));
+            assert!(sheet.has_replaced_typed());
+            page.send(RulesCommand::RestoreTyped);
+        }
+        let sheet = &page.model.searches().rules;
+        assert!(!sheet.has_replaced_typed() && sheet.draft.changed().eq([Line::VotesNeeded]));
+    }
+}
+
+#[test]
+fn undo_brings_replaced_logs_back_after_a_reload() {
+    for replace in [LogsCommand::OpenLinked, LogsCommand::Replace] {
+        let mut page = Page::calm(0, 1);
+        page.send(LogsCommand::Type("1 2".to_owned()));
+        page.send(replace("3".to_owned()));
+        page.send(LogsCommand::Type("3 4".to_owned()));
+        page.reload();
+        page.send(LogsCommand::Begin {
+            text: page.site.typed_logs.clone(),
+            earlier: page.site.earlier_logs.clone(),
+        });
+        assert_eq!(page.model.logs_setup().text, "3 4");
+        page.send(LogsCommand::Undo);
+        assert_eq!(page.model.logs_setup().text, "1 2");
+    }
+}
+
 fn find_out(page: &mut Page, body: &str) {
     page.send(RulesCommand::Unfold(Some(Row::Line(Line::CopiesNeeded))));
     page.send(RulesCommand::Type(Line::CopiesNeeded, body.to_owned()));

@@ -93,7 +93,10 @@ fn quick_clicks_on_given_logs_build_on_each_other_and_can_be_undone() {
         let nodes = &page.model.logs_setup().report.as_ref().unwrap().given.nodes;
         Vec::from_iter(nodes.iter().map(|node| node.log.len()))
     };
-    page.send(LogsCommand::Begin("S1: 1\nS2: 1\nS3: 1".to_owned()));
+    page.send(LogsCommand::Begin {
+        text: "S1: 1\nS2: 1\nS3: 1".to_owned(),
+        earlier: Vec::new(),
+    });
     page.wait(500.0);
     for _ in 0..3 {
         page.send(LogsCommand::Edit(LogEdit::Append(0)));

@@ -79,6 +79,7 @@ pub(super) struct Site {
     /// What is typed in *Rules*, and in *Set up logs*.
     pub(super) typed_rules: String,
     pub(super) typed_logs: String,
+    pub(super) earlier_logs: Vec<String>,
 }
 
 impl Site {
@@ -97,6 +98,7 @@ impl Site {
             draft: None,
             typed_rules: String::new(),
             typed_logs: String::new(),
+            earlier_logs: Vec::new(),
         }
     }
 

@@ -46,7 +46,10 @@ impl Page {
             }
             LaterEffect::StoreDraft(text) => self.site.draft = Some(text),
             LaterEffect::StoreTypedRules(text) => self.site.typed_rules = text,
-            LaterEffect::StoreLogs(text) => self.site.typed_logs = text,
+            LaterEffect::StoreLogs { text, earlier } => {
+                self.site.typed_logs = text;
+                self.site.earlier_logs = earlier;
+            }
             LaterEffect::ReadAddress => {
                 let address = self.history.current().clone();
                 self.of_this_task.push_back(Input::Later(LaterInput::Address(address)));
