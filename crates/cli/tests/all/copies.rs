@@ -3,7 +3,7 @@
 use std::fs;
 
 use test_kit::process::{Run as _, command, send};
-use test_kit::waiting::{WITHIN, eventually};
+use test_kit::waiting::{WITHIN, eventually, wait_until};
 
 use crate::machines::{Machine, copy, serve, start};
 use crate::put_back::{push_to, use_storage};
@@ -77,8 +77,33 @@ fn no_way_of_copying_gives_a_directory_its_vote() {
 #[test]
 #[ignore = "needs rsync: cargo xtask test --only tools"]
 fn rsync_does_not_give_a_directory_its_vote() {
-    check_that_it_catches_up((COPY, "rsync -a --delete copy/node-2 copy/state ."));
-    check_that_it_catches_up((COPY, "rsync -a --delete --inplace copy/node-2 copy/state ."));
+    // Without -c, the clock decides which files come back. The next test has that case.
+    check_that_it_catches_up((COPY, "rsync -ac --delete copy/node-2 copy/state ."));
+    check_that_it_catches_up((COPY, "rsync -ac --delete --inplace copy/node-2 copy/state ."));
+}
+
+/// rsync skips a file that has the same size as its copy, and was changed within the same second.
+#[test]
+#[ignore = "needs rsync: cargo xtask test --only tools"]
+fn no_item_is_lost_if_rsync_skips_a_file() {
+    for bring_back in [
+        "rsync -ac --delete --exclude promised copy/node-2 copy/state .",
+        "rsync -ac --delete --exclude origin copy/node-2 copy/state .",
+        "rsync -ac --delete --exclude origin --exclude node-2.json copy/node-2 copy/state .",
+    ] {
+        let [a, b, c] = Machine::several(3);
+        lose_item_of_second_node([&a, &b, &c], (COPY, bring_back));
+        let _third = c.start("--id 3");
+        let second = b.start("--id 2");
+        wait_until("Node 2 waits, or refuses to start", || {
+            second.printed().contains("refuses to start") || b.state().is_some_and(|state| state.is_rejoining)
+        });
+        drop(second);
+        let _first = a.start("--id 1");
+        assert_eq!(a.ask("qsize 1"), "2", "{bring_back}");
+        let _second = b.start("--id 2");
+        b.catch_up();
+    }
 }
 
 #[test]
