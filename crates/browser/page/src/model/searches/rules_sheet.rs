@@ -38,7 +38,7 @@ pub enum RulesCommand {
         /// The names and values of the address.
         fields: Vec<(String, String)>,
     },
-    /// Brings back the typed lines that an offered edit has replaced.
+    /// Brings back the typed lines that an offered edit has replaced. Further calls go round all edits that the person has typed.
     RestoreTyped,
     /// Shows the sheet with this row unfolded, or with none.
     Unfold(Option<Row>),
@@ -73,7 +73,7 @@ pub struct RulesSheet {
     offered: Option<String>,
     /// The draft as the person has last typed it. An offered edit leaves it alone.
     typed: Draft,
-    /// What the person had typed before they began to change an offered edit, oldest first.
+    /// The other edits that the person has typed. The last one comes back first.
     set_aside: Vec<Draft>,
     /// The line whose uses the recorder counts.
     followed: Option<Line>,
@@ -82,14 +82,28 @@ pub struct RulesSheet {
 }
 
 impl RulesSheet {
-    /// Reports whether an offered edit has replaced lines that the person had typed.
-    pub fn has_replaced_typed(&self) -> bool {
+    /// Reports whether the person has typed an edit that the sheet doesn't show.
+    pub fn has_other_typed(&self) -> bool {
         self.hides_typed() || !self.set_aside.is_empty()
     }
 
     /// Reports whether the sheet shows an untouched offered edit instead of typed lines.
     fn hides_typed(&self) -> bool {
         self.typed != self.draft && self.typed.changed().next().is_some()
+    }
+
+    /// Returns the typed edit that comes back next. It sets the shown one aside, so that nothing typed is lost.
+    fn take_other_typed(&mut self) -> Draft {
+        if self.hides_typed() {
+            return self.typed.clone();
+        }
+        let Some(other) = self.set_aside.pop() else {
+            return self.typed.clone();
+        };
+        if self.typed.changed().next().is_some() && self.typed != other {
+            self.set_aside.insert(0, self.typed.clone());
+        }
+        other
     }
 
     pub(super) fn stop(&mut self) {
@@ -184,12 +198,7 @@ impl Model {
                 self.store_typed_rules();
             }
             RulesCommand::RestoreTyped => {
-                if !sheet.hides_typed()
-                    && let Some(earlier) = sheet.set_aside.pop()
-                {
-                    sheet.typed = earlier;
-                }
-                let typed = sheet.typed.clone();
+                let typed = sheet.take_other_typed();
                 self.show_draft(typed);
                 self.store_typed_rules();
             }

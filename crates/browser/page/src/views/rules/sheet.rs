@@ -99,9 +99,9 @@ fn rows() -> AnyView {
                 <span><span>"Your last change:"</span>" "<b>{trial_text(|trial| trial.headline().to_owned())}</b></span>
                 <button data-do="show-trial" on:click=show_trial>"Show"</button>
             </p>
-            <p class="rules-note" hidden=flag(|_| !with_searches(|searches| searches.rules.has_replaced_typed()))>
-                <span>"This edit has replaced the one that you had typed."</span>
-                <button data-do="restore-typed" on:click=restore_typed>"Bring mine back"</button>
+            <p class="rules-note" hidden=flag(|_| !with_searches(|searches| searches.rules.has_other_typed()))>
+                <span>"You have typed another edit, which is still here."</span>
+                <button data-do="restore-typed" on:click=restore_typed>"Bring it back"</button>
             </p>
             <p class="rules-note" hidden=panel_flag(|panel| !panel.shown().is_some_and(|run| run.is_ablated))>
                 <span class="warn">{panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())}</span>

@@ -114,10 +114,10 @@ fn a_link_replaces_no_typed_text_for_good() {
     page.send(RulesCommand::Type(Line::VotesNeeded, "voters".to_owned()));
     page.begin_rules(&[("edit", "copies_needed = 1")]);
     let sheet = &page.model.searches().rules;
-    assert!(sheet.has_replaced_typed() && sheet.draft.changed().eq([Line::CopiesNeeded]));
+    assert!(sheet.has_other_typed() && sheet.draft.changed().eq([Line::CopiesNeeded]));
     page.send(RulesCommand::RestoreTyped);
     let sheet = &page.model.searches().rules;
-    assert!(!sheet.has_replaced_typed() && sheet.draft.changed().eq([Line::VotesNeeded]));
+    assert!(!sheet.has_other_typed() && sheet.draft.changed().eq([Line::VotesNeeded]));
 
     page.send(LogsCommand::Type("1 2".to_owned()));
     page.send(LogsCommand::OpenLinked("3".to_owned()));
@@ -125,7 +125,7 @@ fn a_link_replaces_no_typed_text_for_good() {
 }
 
 #[test]
-fn own_lines_come_back_after_the_edits_of_links_were_changed() {
+fn each_typed_edit_comes_back_again_and_again() {
     for (links, is_reloaded) in [(1, false), (1, true), (3, false), (3, true)] {
         let mut page = Page::calm(0, 1);
         page.send(RulesCommand::Type(Line::VotesNeeded, "voters".to_owned()));
@@ -137,15 +137,31 @@ fn own_lines_come_back_after_the_edits_of_links_were_changed() {
         if is_reloaded {
             page.reload();
         }
-        for link in (0..links).rev() {
-            let sheet = &page.model.searches().rules;
-            assert_eq!(sheet.draft.text(Line::CopiesNeeded), format!("1 + {link}"));
-            assert!(sheet.has_replaced_typed());
+        for _round in 0..2 {
+            for link in (0..links).rev() {
+                let sheet = &page.model.searches().rules;
+                assert_eq!(sheet.draft.text(Line::CopiesNeeded), format!("1 + {link}"));
+                assert!(sheet.has_other_typed());
+                page.send(RulesCommand::RestoreTyped);
+                if is_reloaded {
+                    page.reload();
+                }
+            }
+            assert!(page.model.searches().rules.draft.changed().eq([Line::VotesNeeded]));
             page.send(RulesCommand::RestoreTyped);
         }
-        let sheet = &page.model.searches().rules;
-        assert!(!sheet.has_replaced_typed() && sheet.draft.changed().eq([Line::VotesNeeded]));
     }
+}
+
+#[test]
+fn an_edit_that_was_changed_back_to_raft_is_not_kept() {
+    let mut page = Page::calm(0, 1);
+    page.send(RulesCommand::Type(Line::VotesNeeded, "voters".to_owned()));
+    page.begin_rules(&[("edit", "copies_needed = 1")]);
+    page.send(RulesCommand::Type(Line::CopiesNeeded, Line::CopiesNeeded.body()));
+    page.send(RulesCommand::RestoreTyped);
+    let sheet = &page.model.searches().rules;
+    assert!(!sheet.has_other_typed() && sheet.draft.changed().eq([Line::VotesNeeded]));
 }
 
 #[test]
