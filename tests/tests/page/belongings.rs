@@ -5,9 +5,12 @@ use xtask::engines::Engine;
 
 use crate::learning::says;
 use crate::rules::unfold;
+use crate::tidying::close_dialog;
 use crate::time::{look, now_us};
 
 const COMMAND: &str = "[aria-label=Command]";
+const LONGEST_TIMEOUT: &str = "[aria-label=\"Longest election timeout\"]";
+const RATE: &str = "[aria-label=\"Operations per second\"]";
 const GALLERY_SEARCH: &str = "#gallery input[type=search]";
 
 fn has_value(page: &Page, field: &str, value: &str) {
@@ -50,6 +53,29 @@ fn typed_texts_survive_a_reload_although_the_address_had_an_edit() {
         page.type_into("#own-raft .pasted", "n1 became leader");
         page.reload();
         has_value(page, "#own-raft .pasted", "n1 became leader");
+    });
+}
+
+#[test]
+fn numbers_without_their_enter_survive_a_reload() {
+    let retype = |page: &Page, field: &str, number: &str| {
+        page.click(field);
+        page.eval(&format!("document.querySelector('{field}').select()"));
+        page.type_into(field, number);
+        page.reload();
+        page.leader_within(20.0);
+    };
+    drive("?nodes=1", |page| {
+        page.leader_within(20.0);
+        page.click_text("button", "Settings");
+        retype(page, LONGEST_TIMEOUT, "777");
+        page.click_text("button", "Settings");
+        has_value(page, LONGEST_TIMEOUT, "777");
+        close_dialog(page);
+
+        page.click_text("summary", "Load");
+        retype(page, RATE, "123");
+        has_value(page, RATE, "123");
     });
 }
 

@@ -40,6 +40,7 @@ pub const JOURNEYS: &[&str] = &[
 
 /// The tests that run in Firefox: about storage, Workers, messages, canvas, service worker, clocks and focus.
 pub const IN_FIREFOX: &[&str] = &[
+    "belongings::numbers_without_their_enter_survive_a_reload",
     "causes::a_leader_that_crashes_before_the_recorder_runs_is_recorded",
     "causes::no_effect_stands_before_its_cause",
     "cut::a_push_on_each_side_of_a_cut_reaches_only_that_side",

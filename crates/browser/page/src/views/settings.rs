@@ -31,6 +31,7 @@ pub(crate) fn Settings() -> impl IntoView {
     let settings = signals().settings;
     let corrected = signals().corrected;
     let warning = move || corrected.get().or_else(|| settings.with(Chosen::warning));
+    browser::on(&browser::window(), "pagehide", field::confirm_typed_number);
     view! {
         <dialog id="settings-dialog" class="settings" aria-labelledby="settings-title">
             <div class="settings-head">

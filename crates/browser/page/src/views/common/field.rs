@@ -62,20 +62,30 @@ pub(crate) fn number(
             focus::leave(input);
         }
     });
+    let shown = Box::new(move || {
+        let text = current().to_string();
+        // This also removes the explanation.
+        refused.set(String::new());
+        text
+    });
     view! {
         <label class="row"><span>{range.label}</span>
             <input node_ref=input type="number" min=range.least.to_string() max=range.most.to_string() step=if range.whole { "1" } else { "any" }
                 aria-label=range.label aria-invalid=text(move |_| refused.with(|why| !why.is_empty()).to_string())
                 on:beforeinput=widgets::on(comma_to_point) on:change=typed on:blur=left on:wheel=scrolled />
             " " {range.unit}
-            {kept(input, Box::new(move || {
-                let text = current().to_string();
-                // This also removes the explanation.
-                refused.set(String::new());
-                text
-            }))}
+            {kept(input, shown)}
         </label>
         <p class="refused" role="alert" hidden=flag(move |_| refused.with(String::is_empty))>{text(move |_| refused.get())}</p>
+    }
+}
+
+/// Passes on the number that a person is typing. Call it before the page is left: browsers report a number only when the
+/// focus leaves its field, and a reload doesn't move the focus.
+pub(crate) fn confirm_typed_number() {
+    let field = browser::find(".row > input[type=number]:focus");
+    if let (Some(field), Ok(change)) = (field, Event::new("change")) {
+        let _ = field.dispatch_event(&change);
     }
 }
 

@@ -7,6 +7,7 @@ use crate::model::Command;
 use crate::model::load::{self, LoadCommand, Mix, Numbers, Plan};
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
+use crate::shell::{browser, stored_settings, typed_text};
 use crate::state::settings::Range;
 use crate::views::common::field;
 use crate::views::common::widgets::{self, act, flag, text};
@@ -24,6 +25,12 @@ pub(crate) fn Load() -> impl IntoView {
         send(Command::Load(LoadCommand::SetPlan(plan)));
     };
     let number = move |range: Range, value: fn(&mut Plan) -> &mut u32| {
+        let set = move |typed: f64| change(&|plan| *value(plan) = typed as u32);
+        let stored = typed_text::stored(range.label);
+        if let Some(Ok(typed)) = stored.map(|text| range.check(stored_settings::number(&text))) {
+            // The model can't take a command while a view reads it.
+            browser::after(0, move || set(typed));
+        }
         field::number(
             range,
             Box::new(move || {
@@ -32,7 +39,10 @@ pub(crate) fn Load() -> impl IntoView {
                 let mut present = model().load().plan;
                 f64::from(*value(&mut present))
             }),
-            Box::new(move |typed| change(&|plan| *value(plan) = typed as u32)),
+            Box::new(move |typed| {
+                typed_text::store(range.label, &typed.to_string());
+                set(typed);
+            }),
         )
     };
     view! {
